@@ -14,7 +14,7 @@ import (
 )
 
 // auditAge matches the age in a row of "inbox audit --list".
-var auditAge = regexp.MustCompile(`(?m)^ +\d+ +failed .*? (\d+[dh]\w*) `)
+var auditAge = regexp.MustCompile(`(?m)^ +\d+ +(\d+[dh]\w*) +App`)
 
 // Each step of the demo checks its own result. The tutorial's test runs the demo in a cluster.
 func TestDemo_RunsWithCLI(t *testing.T) {

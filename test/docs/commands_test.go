@@ -72,29 +72,23 @@ func TestCommands_RunAsDocumented(t *testing.T) {
 	t.Parallel()
 	tests := testNames(t)
 	setup := setupCommands(t)
+	withOwnTest := append([]string{tutorial, importGuide, lintGuide, dbaGuide, cronGuide}, connectionGuides...)
 	for _, page := range append(files(t, "docs", ".md"), readme) {
 		commands := parseCommands(t, page)
-		hasOwnTest := slices.Contains([]string{tutorial, importGuide, lintGuide, dbaGuide, cronGuide}, page)
-		if hasOwnTest || len(commands) == 0 {
-			continue
-		}
-		if slices.Contains(connectionGuides, page) {
+		if slices.Contains(withOwnTest, page) || len(commands) == 0 {
 			continue
 		}
 		t.Run(page, func(t *testing.T) {
 			t.Parallel()
 			terminal := newShell(t, readmeApplication(t))
 			for _, c := range commands {
-				if slices.Contains(setup, c) {
-					continue // TestSetup_RenewsAndExposesMetrics runs it
-				}
 				isCLI := strings.HasPrefix(c.text, "inbox ")
-				if isCLI && page == moveGuide {
-					continue // The tests in move_integration_test.go run it against a database.
-				}
-				if isCLI {
+				switch {
+				case slices.Contains(setup, c): // TestSetup_RenewsAndExposesMetrics runs it.
+				case isCLI && page == moveGuide: // The tests in move_integration_test.go run it against a database.
+				case isCLI:
 					terminal.run(t, c)
-				} else if !tests[coveringTest(c)] && !slices.Contains(untested, c.text) {
+				case !tests[coveringTest(c)] && !slices.Contains(untested, c.text):
 					t.Errorf("no test runs %q: name an existing test in coveredBy", c.text)
 				}
 			}
@@ -139,15 +133,17 @@ func TestSymfonyGuides_RunAsDocumented(t *testing.T) {
 	imported, annotated := manifests[0].text, manifests[1].text
 	terminal.run(t, command{"cat deploy/inbox.yaml", imported})
 
-	must.Succeed(t, os.WriteFile(filepath.Join(dir, "deploy/inbox.yaml"), []byte(annotated), 0o600))
+	must.Succeed(t, os.WriteFile(filepath.Join(dir, "deploy", "inbox.yaml"), []byte(annotated), 0o600))
 	terminal.run(t, command{"inbox diff --project . -f deploy/inbox.yaml", "orders matches the configuration."})
 }
 
+// coveringTest returns the test that coveredBy names for the longest prefix of a command.
 func coveringTest(c command) string {
-	for prefix, test := range coveredBy {
-		if strings.HasPrefix(c.text, prefix) {
-			return test
+	var longest string
+	for prefix := range coveredBy {
+		if strings.HasPrefix(c.text, prefix) && len(prefix) > len(longest) {
+			longest = prefix
 		}
 	}
-	return ""
+	return coveredBy[longest]
 }
