@@ -49,7 +49,7 @@ func TestAudit_ReportsRisksWithReadOnlyRole(t *testing.T) {
 	run("--table", "missing").must(t, exitFailure, "missing", "--table")
 
 	enqueue("m1", 40, 1)
-	run().must(t, exitFailure, "have a record: 1", "at any moment", "Run the operator")
+	run().must(t, exitFailure, "have a record: 1", "at any moment", "run the operator")
 
 	// An old record of an idle transport must not hide that other records were deleted.
 	pgtest.Execute(t, conn, `INSERT INTO messenger_inbox VALUES ('quiet', 'm1', now() - interval '90 days')`,
@@ -70,7 +70,7 @@ func TestAudit_CountsMessagesWithoutID(t *testing.T) {
 		`INSERT INTO messenger_messages (headers, body, queue_name, created_at)
 		SELECT '{"X-Message-Stamp-BusNameStamp":"[]"}', '{}', 'failed', unnest(ARRAY[now(), now() - interval '50 days'])`)
 	o := finish(t, command(url, "audit"), nil).must(t, exitFailure, "without an id: 2", "cannot protect")
-	must.Equal(t, strings.Contains(o.stdout, "may be gone"), false, "lost records are reported")
+	must.Equal(t, strings.Contains(o.stdout, "may have been deleted"), false, "lost records are reported")
 }
 
 func TestAudit_OnlyCountsOldFailedMessagesWithoutID(t *testing.T) {
@@ -108,7 +108,7 @@ func TestAudit_CountsDelayedMessageFromEndOfDelay(t *testing.T) {
 	finish(t, command(url, "audit"), nil).must(t, exitDone)
 
 	pgtest.ExecuteAt(t, url, "UPDATE messenger_messages SET available_at = created_at")
-	finish(t, command(url, "audit"), nil).must(t, exitFailure, "may be gone", "inbox audit --list")
+	finish(t, command(url, "audit"), nil).must(t, exitFailure, "may have been deleted", "inbox audit --list")
 }
 
 func TestAudit_FindsQueueTablesInCatalog(t *testing.T) {
@@ -166,7 +166,7 @@ func TestAudit_AcceptsRecordsThatAreRenewedOnTime(t *testing.T) {
 	editScanState(t, url, spec, report, func(s *redelivery.ScanState) { s.LastScan = s.LastScan.Add(-71 * time.Hour) })
 	run().must(t, exitDone, "renewed on time: 1 (last scan 2d23h ago)")
 	editScanState(t, url, spec, report, func(s *redelivery.ScanState) { s.LastScan = s.LastScan.Add(-2 * time.Hour) })
-	run().must(t, exitFailure, "have a record: 1", "Run the operator")
+	run().must(t, exitFailure, "have a record: 1", "run the operator")
 }
 
 func TestAudit_DatesFailedMessageByID(t *testing.T) {
@@ -176,7 +176,7 @@ func TestAudit_DatesFailedMessageByID(t *testing.T) {
 	headers, body := symfony.FailedJSON(symfony.UUIDv7(time.Now().AddDate(0, 0, -37)), "orders")
 	must.Get(pgtest.Connect(t, url).Exec(t.Context(),
 		"INSERT INTO messenger_messages (headers, body, queue_name) VALUES ($1, $2, 'failed')", headers, body)).Or(t)
-	finish(t, command(url, "audit"), nil).must(t, exitFailure, "may be gone")
+	finish(t, command(url, "audit"), nil).must(t, exitFailure, "may have been deleted")
 }
 
 func TestAudit_NamesFailureTableThatManifestOmits(t *testing.T) {

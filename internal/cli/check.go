@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -141,10 +142,8 @@ func checkAll(ctx context.Context, inboxes []*v1alpha1.MessagingInbox, databaseU
 }
 
 func printChecks(out io.Writer, format string, checks []checkReport) error {
-	allReady := true
-	for _, report := range checks {
-		allReady = allReady && report.Ready
-	}
+	notReady := slices.IndexFunc(checks, func(report checkReport) bool { return !report.Ready })
+	allReady := notReady < 0
 	var err error
 	if format == outputJSON {
 		err = printJSON(out, struct {
@@ -157,10 +156,9 @@ func printChecks(out io.Writer, format string, checks []checkReport) error {
 	if err != nil {
 		return err
 	}
-	for _, report := range checks {
-		if !report.Ready {
-			return fmt.Errorf("%s would not be Ready; see its conditions", qualified(report.Namespace, report.Name))
-		}
+	if !allReady {
+		report := checks[notReady]
+		return fmt.Errorf("%s would not be Ready; see its conditions", qualified(report.Namespace, report.Name))
 	}
 	for _, report := range checks {
 		renewed := meta.FindStatusCondition(report.Conditions, v1alpha1.ConditionRecordsRenewed)

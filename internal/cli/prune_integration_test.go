@@ -340,10 +340,10 @@ func TestPrune_RejectsInvalidUsage(t *testing.T) {
 	t.Parallel()
 	file := writeManifest(t, "")
 	for wantText, arguments := range map[string][]string{
-		"name one with -f":            {"prune"},
-		"name the manifest with -f":   {"prune", file},
-		"found 2 MessagingInbox":      {"prune", "-f", file, "-f", file},
-		"INBOX_DATABASE_URL is empty": {"prune", "-f", file},
+		"name one with -f":                     {"prune"},
+		"name the manifest with -f":            {"prune", file},
+		"found 2 MessagingInbox":               {"prune", "-f", file, "-f", file},
+		"INBOX_DATABASE_URL is unset or empty": {"prune", "-f", file},
 	} {
 		finish(t, command("", arguments...), nil).must(t, exitFailure, wantText)
 	}

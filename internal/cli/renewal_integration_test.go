@@ -305,7 +305,7 @@ func TestPrune_ScansOtherQueuesIfOneHasNoURL(t *testing.T) {
 	url := newApplication(t)
 	pruneWith(t, url, `transports: [{name: orders, type: doctrine, failureTransport: failed},
 		{name: mails, type: doctrine, failureTransport: broken}, {name: failed, type: doctrine, inbox: false},
-		{name: broken, inbox: false, `+inRedis+`}], `).must(t, exitFailure, "INBOX_QUEUE_BROKEN_URL is empty")
+		{name: broken, inbox: false, `+inRedis+`}], `).must(t, exitFailure, "INBOX_QUEUE_BROKEN_URL is unset or empty")
 	mustHaveRecords(t, url, 1000, 1)
 	must.Equal(t, pgtest.ValueAt[int](t, url, "SELECT count(*) FROM messenger_inbox WHERE message_id LIKE '% scan %'"), 0, "stored scans")
 }
@@ -318,7 +318,7 @@ func TestPrune_FailsOnIncompleteScan(t *testing.T) {
 		`"result":"Failed","reason":"RenewalIncomplete"`)
 	text := finish(t, command(url, "prune", "-f", writeManifest(t, local)), nil).must(t, exitFailure, "\nIncomplete: ")
 	must.Equal(t, strings.Count(text.stdout+text.stderr, "has no table"), 1, "mentions of the problem")
-	pruneWith(t, url, remote).must(t, exitFailure, "INBOX_QUEUE_FAILED_URL is empty")
+	pruneWith(t, url, remote).must(t, exitFailure, "INBOX_QUEUE_FAILED_URL is unset or empty")
 	o := pruneWith(t, url, remote, "INBOX_QUEUE_FAILED_URL=redis://:hunter2@127.0.0.1:1").must(t, exitFailure,
 		`transport "failed"`)
 	must.Equal(t, strings.Contains(o.stdout+o.stderr, "hunter2"), false, "the password is shown")

@@ -66,7 +66,7 @@ func TestCompare_ReportsMissingReplicaIdentity(t *testing.T) {
 			}
 			assertCode(t, err, "55000")
 			assertReasons(t, verdict, ReasonReplicaIdentityMissing)
-			if verdict.Met() || !strings.Contains(verdict.Findings[0].Message, "Run "+test.fix+".") {
+			if verdict.Met() || !strings.Contains(verdict.Findings[0].Message, "Run "+test.fix+" to") {
 				t.Error(verdict.Findings[0].Message)
 			}
 			db.run(test.fix, "DELETE FROM messenger_inbox")

@@ -70,9 +70,6 @@ func TestPrinterColumns_HealthyRowFits80Columns(t *testing.T) {
 	must.Equal(t, output, ""+
 		"NAME     READY   REASON      PRUNING     RENEWAL     LAST-SCAN   WARNING   AGE\n"+
 		"orders   True    Succeeded   Succeeded   Succeeded   59m                   120d\n")
-	for line := range strings.SplitSeq(output, "\n") {
-		must.Equal(t, len(line) <= 80, true, line)
-	}
 }
 
 func TestPrinterColumns_ShowEveryFault(t *testing.T) {

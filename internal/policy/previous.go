@@ -371,8 +371,8 @@ func (r *Resource) previousRetention() *v1alpha1.Warning {
 	risk := "The operator keeps records that long."
 	if application < p.Required {
 		risk = fmt.Sprintf("Symfony deletes their records after %s, so they can be handled twice. "+
-			"Raise Symfony's inbox.retention, then spec.retention.applicationPeriod, to %s until this warning ends.",
-			display.WithDays(application), display.Duration(p.Required))
+			"Raise Symfony's inbox.retention, then spec.retention.applicationPeriod, to %s, and keep that value until %s.",
+			display.WithDays(application), display.Duration(p.Required), instantText(p.Until))
 	}
 	risk += r.offerAcknowledge(" Only if no such message is left, run: %s", id)
 	return &v1alpha1.Warning{

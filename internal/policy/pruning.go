@@ -98,8 +98,8 @@ func pruningHealthy(spec *v1alpha1.MessagingInboxSpec, state pruningState) metav
 	case state.HeldBy != "":
 		return withNotes(afterRun(*state.LastRun),
 			"Some expired records are kept for now. Another MessagingInbox (lease "+state.HeldBy+") shares the table, "+
-				"and has not yet confirmed that its messages no longer need them. This needs no action. "+
-				"If that resource was deleted, the warning AbandonedLease appears after 25 hours and says what to do.")
+				"and has not scanned its queues recently, so its messages may still need them. If this lasts, check that resource's "+
+				"condition RecordsRenewed. If the resource is gone, wait for the warning AbandonedLease, which says what to do.")
 	default:
 		return afterRun(*state.LastRun)
 	}
