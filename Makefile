@@ -74,7 +74,7 @@ demo-notice:
 .PHONY: test
 test: PURPOSE = test
 test: dependencies ## Run the unit and integration tests against PostgreSQL, brokers and an API server.
-	@echo "The first run downloads and compiles for several minutes before it prints a result."
+	@echo "With a cold build cache, it takes several minutes before the first result appears."
 	@for module in . hack/cluster; do hack/with-progress "Still downloading Go modules" go -C $$module mod download || exit; done
 	@hack/run-parts test-integration
 

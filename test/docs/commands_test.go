@@ -33,14 +33,13 @@ var coveredBy = map[string]string{
 	"kubectl get inbox":     "TestTutorial_RunsAsDocumented",
 	"kubectl inbox prune":   "TestPlugin_PrunesAndSuspends",
 
-	"kubectl apply -f inbox.yaml":              "TestTutorial_RunsAsDocumented",
-	"kubectl delete inbox orders":              "TestDelete_CompletesWithoutDatabase",
-	"kubectl inbox status -A":                  "TestPlugin_PrunesAndSuspends",
-	"kubectl inbox acknowledge orders -n shop": "TestAcknowledge_AcceptsRevertedChange",
-	"kubectl inbox acknowledge -n shop orders": "TestAcknowledge_ExplainsAnnotatesAndWaits",
+	"kubectl apply -f inbox.yaml": "TestTutorial_RunsAsDocumented",
+	"kubectl delete inbox orders": "TestSetup_RenewsAndExposesMetrics",
+	"kubectl inbox status -A":     "TestPlugin_PrunesAndSuspends",
 
-	"kubectl inbox status orders": "TestShow_MatchesPluginGuide",
-	"kubectl inbox acknowledge":   "TestAcknowledge_MatchesPluginGuide",
+	"kubectl inbox acknowledge -n shop orders lease-": "TestLease_AbandonedIsReleasedWhenAcknowledged",
+	"kubectl inbox status orders":                     "TestShow_MatchesPluginGuide",
+	"kubectl inbox acknowledge":                       "TestAcknowledge_MatchesPluginGuide",
 
 	"pg_restore --data-only":                   "TestPrune_ResumesAfterRestore",
 	"kubectl create configmap inbox":           "TestCronJob_RunsAsDocumented",
@@ -103,7 +102,7 @@ func TestSymfonyGuides_RunAsDocumented(t *testing.T) {
 	const configFile = "config/packages/messenger.yaml"
 	correct := read(t, "test/docs/testdata/application/"+configFile)
 	mistaken := map[string]string{
-		importGuide: strings.Replace(correct, "inbox:", "retry_strategy: {max_retries: 10}\n      inbox:", 1),
+		importGuide: strings.Replace(correct, "inbox:", "retry_strategy: {max_retries: 10}\n        inbox:", 1),
 		lintGuide:   strings.Replace(correct, "doctrine_transaction", "validation", 1),
 	}
 	dir := t.TempDir()

@@ -121,7 +121,8 @@ func TestMoveGuide_CleansUpAfterTrial(t *testing.T) {
 	t.Parallel()
 	i, manifest := newLeasedInbox(t), search(t, completeManifest, "README.md")[0].text
 	i.use(t, manifest, "trial")
-	for _, harmless := range []string{"inbox audit; test $? -le 1", "inbox check -f inbox.yaml", "inbox prune --dry-run -f inbox.yaml"} {
+	i.terminal.run(t, command{"inbox audit", "Table public.messenger_inbox: ...\n...\ninbox: a retry may repeat work"})
+	for _, harmless := range []string{"inbox check -f inbox.yaml", "inbox prune --dry-run -f inbox.yaml"} {
 		i.terminal.run(t, command{text: harmless})
 	}
 	const countRows = "SELECT count(*) FROM messenger_inbox"

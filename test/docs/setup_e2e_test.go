@@ -52,6 +52,23 @@ func TestSetup_RenewsAndExposesMetrics(t *testing.T) {
 	}
 	must.Equal(t, pgtest.ValueAt[bool](t, url,
 		`SELECT handled_at > now() - interval '1 day' FROM messenger_inbox WHERE message_id = 'order-1'`), true, "renewed")
+
+	terminal.run(t, command{text: "cd '" + application + "'"})
+	renameResource(t, terminal)
+}
+
+// renameResource follows the guide that renames the resource from orders to shop.
+func renameResource(t *testing.T, terminal *shell) {
+	t.Helper()
+	terminal.run(t, command{text: "kubectl config set-context --current --namespace=shop"})
+	terminal.run(t, command{text: "sed -i 's/name: orders/name: shop/' inbox.yaml"})
+	for _, c := range commandsIn(t, section(t, moveGuide, "Rename a resource")) {
+		if strings.HasPrefix(c.text, "kubectl get") {
+			terminal.run(t, command{text: "kubectl wait --for=condition=RecordsRenewed inbox/shop --timeout=3m"})
+		}
+		terminal.run(t, c)
+	}
+	terminal.run(t, command{"kubectl get inbox -o jsonpath='{.items[*].metadata.name}.'", "shop."})
 }
 
 // addPrometheus creates the objects of a Prometheus installation that the monitoring guide uses. No
