@@ -763,7 +763,8 @@ spec:
                         queue:
                           description: |-
                             queue is the queue_name of a doctrine transport, the stream of a redis transport, or the queue
-                            of an amqp transport. Default: the value in the URL, or Symfony's default.
+                            of an amqp transport. Default: the value in the URL, or Symfony's default. A Redis stream that
+                            is scanned has no default: name it here or in the URL.
                           maxLength: 255
                           type: string
                         secretRef:

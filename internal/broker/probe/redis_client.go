@@ -27,6 +27,9 @@ func (t Target) StreamKeys() (stream, delayed, group string) {
 	return stream, stream + "__queue", cmp.Or(t.Place.Group, t.option("group", "symfony"))
 }
 
+// NamesStream reports whether the spec or the DSN names the stream. If not, StreamKeys returns Symfony's default.
+func (t Target) NamesStream() bool { return t.Place.Queue != "" || t.option("stream", "") != "" }
+
 // NewRedis returns a client for a single server, a Sentinel-managed master or a cluster. As in
 // Symfony, several hosts mean a cluster unless the DSN names a master. The client connects lazily,
 // with one connection per node. The caller must close it.

@@ -192,6 +192,20 @@ func TestScan_ReportsMissingStreamAndContinues(t *testing.T) {
 	must.EqualList(t, mustScan(t, outbox).IDs, nil)
 }
 
+func TestScan_RefusesToGuessStream(t *testing.T) {
+	_, client := newStream(t)
+	must.Succeed(t, client.XGroupCreateMkStream(t.Context(), "messages", "symfony", "0").Err())
+	server := "redis://" + client.Options().Addr
+	target := func(dsn string, place probe.Place) probe.Target {
+		return must.Get(probe.NewTarget("failed", redelivery.Redis, dsn, place)).Or(t)
+	}
+
+	must.Fail(t, scanError(t, target(server, probe.Place{})), "names no stream", "observe.queue")
+	mustScan(t, target(server, probe.Place{Queue: "messages"}))
+	mustScan(t, target(server+"/messages", probe.Place{}))
+	mustScan(t, target(server+"?stream=messages", probe.Place{}))
+}
+
 func TestScan_FailsOnUnreadableQueue(t *testing.T) {
 	failed, conn := newTable(t)
 	pgtest.Execute(t, conn, `DROP TABLE messenger_messages`)

@@ -24,6 +24,14 @@ var errNoStream = errors.New("the stream does not exist")
 // message before it removes the old one, so a message that moves is seen at least once. The end of
 // the stream is read again for delayed messages that became due during the scan.
 func scanStream(ctx context.Context, target probe.Target, details bool, visit func(Message) error) (queuestate.Source, error) {
+	// Symfony's default stream is usually the work queue. It exists, so a scan of it would look
+	// complete, and permit deleting the records of the failed messages.
+	if !target.NamesStream() {
+		return queuestate.Source{}, &queuestate.Failure{
+			Reason:  errclass.ReasonInvalidURL,
+			Message: "the DSN names no stream: set observe.queue to the name of the transport's stream",
+		}
+	}
 	client, err := probe.NewRedis(target)
 	if err != nil {
 		return queuestate.Source{}, err
