@@ -186,7 +186,8 @@ func (p *listPrinter) legend() string {
 		line(string(audit.NoID), "The message has no id, so the inbox cannot record it. "+checkApplicationData)
 	}
 	if p.found[audit.Unreadable] {
-		line(string(audit.Unreadable), "The id of the message cannot be read. "+checkApplicationData)
+		line(string(audit.Unreadable), "The id of the message cannot be read. Pruning can stay on hold until you retry or "+
+			"remove the message. "+checkApplicationData)
 	}
 	return text
 }

@@ -142,8 +142,7 @@ func checkAll(ctx context.Context, inboxes []*v1alpha1.MessagingInbox, databaseU
 }
 
 func printChecks(out io.Writer, format string, checks []checkReport) error {
-	notReady := slices.IndexFunc(checks, func(report checkReport) bool { return !report.Ready })
-	allReady := notReady < 0
+	allReady := !slices.ContainsFunc(checks, func(report checkReport) bool { return !report.Ready })
 	var err error
 	if format == outputJSON {
 		err = printJSON(out, struct {
@@ -156,23 +155,40 @@ func printChecks(out io.Writer, format string, checks []checkReport) error {
 	if err != nil {
 		return err
 	}
-	if !allReady {
-		report := checks[notReady]
-		return fmt.Errorf("%s would not be Ready; see its conditions", qualified(report.Namespace, report.Name))
+	for i := range checks {
+		if err := checks[i].failure(); err != nil {
+			return err
+		}
 	}
-	for _, report := range checks {
-		renewed := meta.FindStatusCondition(report.Conditions, v1alpha1.ConditionRecordsRenewed)
-		if renewed != nil && renewed.Reason == v1alpha1.ReasonRenewalOverdue {
-			return fmt.Errorf("a run of %s is overdue", qualified(report.Namespace, report.Name))
-		}
-		// Neither PruningHealthy=False nor an incomplete scan affects Ready. Fail anyway, so that the
-		// cause is corrected before the manifest is deployed.
-		isUnhealthy := meta.IsStatusConditionFalse(report.Conditions, v1alpha1.ConditionPruningHealthy)
-		isNotRenewed := meta.IsStatusConditionFalse(report.Conditions, v1alpha1.ConditionRecordsRenewed)
-		isScanIncomplete := report.Scan != nil && report.Scan.Unreadable > 0
-		if isUnhealthy || isNotRenewed || isScanIncomplete {
-			return fmt.Errorf("%s would not be pruned", qualified(report.Namespace, report.Name))
-		}
+	return nil
+}
+
+// failure returns the reason why the check fails, or nil. The error includes the cause, because a
+// monitor may discard standard output.
+func (r *checkReport) failure() error {
+	name := qualified(r.Namespace, r.Name)
+	find := func(conditionType string) *metav1.Condition {
+		return cmp.Or(meta.FindStatusCondition(r.Conditions, conditionType), &metav1.Condition{})
+	}
+	because := func(result string, cause *metav1.Condition) error {
+		return fmt.Errorf("%s %s (%s): %s", name, result, cause.Reason, display.OneLine(cause.Message))
+	}
+	renewed := find(v1alpha1.ConditionRecordsRenewed)
+	pruning := find(v1alpha1.ConditionPruningHealthy)
+	isScanIncomplete := r.Scan != nil && r.Scan.Unreadable > 0
+	switch {
+	case !r.Ready:
+		return because("would not be Ready", find(v1alpha1.ConditionReady))
+	case renewed.Reason == v1alpha1.ReasonRenewalOverdue:
+		return fmt.Errorf("a run of %s is overdue", name)
+	// The remaining cases do not affect Ready. Fail anyway, so that the cause is corrected before
+	// the manifest is deployed.
+	case renewed.Status == metav1.ConditionFalse:
+		return because("would not be pruned", renewed)
+	case pruning.Status == metav1.ConditionFalse:
+		return because("would not be pruned", pruning)
+	case isScanIncomplete:
+		return fmt.Errorf("%s would not be pruned: %s", name, display.OneLine(r.Scan.Problem))
 	}
 	return nil
 }

@@ -189,6 +189,7 @@ func neverPruned(spec *v1alpha1.MessagingInboxSpec, uncovered []v1alpha1.Uncover
 	if len(names) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("Records of %s are never pruned. Declare each transport in spec.transports with inbox: true.",
+	return fmt.Sprintf("Records of %s are never pruned. Declare each transport in spec.transports with inbox: true, "+
+		"or delete its records if none of its messages can be redelivered.",
 		joinNames(names))
 }

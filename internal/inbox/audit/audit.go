@@ -204,8 +204,9 @@ func (a *auditor) explainMissingTable(ctx context.Context, config *postgres.Conf
 	if len(a.report.Problems) > 0 {
 		count += ". The count is incomplete: " + display.OneLine(strings.Join(a.report.Problems, "; "))
 	}
-	return fmt.Errorf("the inbox is not enabled: %w. %s. "+
-		"Set inbox: true on your transports (Symfony 8.2), unless the table has another name (--table)", missing, count)
+	return fmt.Errorf("the inbox is not enabled in database %q: %w. %s. "+
+		"If that is the right database, set inbox: true on your transports (Symfony 8.2), or name another table with --table",
+		a.conn.Config().Database, missing, count)
 }
 
 // SymfonyTable describes the inbox table NAME or SCHEMA.NAME.
