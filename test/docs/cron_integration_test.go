@@ -52,6 +52,11 @@ func TestCronGuide_RunsAsDocumented(t *testing.T) {
 	must.Equal(t, r.runFromCron(t, healthy.text, 0), "", "output of a healthy check")
 	r.do(t, heartbeat)
 	r.requireMonitoredRuns(t, overdue)
+
+	r.save(t, "# ~/.inbox.env\n") // The URL was removed by mistake.
+	for _, check := range []string{healthy.text, r.crontab[1]} {
+		must.Contain(t, r.runFromCron(t, check, 1), "INBOX_DATABASE_URL is empty")
+	}
 }
 
 func TestCronGuide_RunsWithCompose(t *testing.T) {
@@ -91,6 +96,10 @@ func TestCronGuide_RenewsForRedis(t *testing.T) {
 
 	must.Succeed(t, client.Del(t.Context(), "failed").Err())
 	must.Contain(t, r.runFromCron(t, r.crontab[0], 1), "does not exist", "messenger:setup-transports")
+	must.Contain(t, r.runFromCron(t, r.crontab[2], 1), "would not be pruned", "messenger:setup-transports")
+
+	r.terminal.run(t, command{text: "sed -i 's/queue: failed/queue: messages/' inbox.yaml"})
+	r.terminal.run(t, command{"inbox lint --project . -f inbox.yaml", "...\n... failed/observe.queue is failed in the configuration...\n...\ninbox: lint failed"})
 }
 
 func TestCronGuide_RenewsForAnotherDatabase(t *testing.T) {

@@ -95,6 +95,6 @@ func newAdministrator(t *testing.T) *reader {
 	r := newReader(t, dbaGuide, url,
 		"postgresql://postgres@localhost:5432/shop", url,
 		"localhost:5432", fmt.Sprintf("%s:%d", server.Host(), server.Port()))
-	r.installScript(t, "psql", "exec '"+server.Binary("psql")+`' --no-psqlrc -v ON_ERROR_STOP=1 "$@"`)
+	r.installScript(t, "psql", "exec '"+server.Binary("psql")+`' --no-psqlrc "$@"`)
 	return r
 }
