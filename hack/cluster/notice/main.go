@@ -17,6 +17,7 @@ To avoid that, press Ctrl-C and do one of these:
   - Put micromamba, mamba or conda on your PATH. "make demo" then downloads Kubernetes.
 
 If this host cannot run a Kubernetes node, the demo switches to the CLI by itself.
+
 `
 
 func main() {
@@ -40,7 +41,7 @@ func run() error {
 	}
 	compiles, err := binaries.CompilesKubernetes(directory)
 	if compiles {
-		fmt.Fprintln(os.Stderr, notice)
+		fmt.Fprint(os.Stderr, notice)
 	}
 	return err
 }
