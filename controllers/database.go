@@ -75,7 +75,8 @@ func (r *Reconciler) readSecret(ctx context.Context, namespace, name string) (ma
 	switch {
 	case apierrors.IsNotFound(err):
 		return nil, &errclass.Failure{Class: errclass.WaitingOnUser, Reason: v1alpha1.ReasonSecretNotFound,
-			Message: fmt.Sprintf("Secret %s does not exist in namespace %s. Create it; the operator notices it %s.",
+			Message: fmt.Sprintf("Secret %s does not exist in namespace %s. "+
+				"Correct its name in the spec, or create it. The operator notices a new Secret %s.",
 				name, namespace, r.secretRecheckHint())}
 	case apierrors.IsForbidden(err):
 		return nil, &errclass.Failure{Class: errclass.WaitingOnUser, Reason: v1alpha1.ReasonSecretForbidden,

@@ -50,7 +50,7 @@ func TestObserve_ReusesInboxConnection(t *testing.T) {
 	apply(t, inbox)
 	await(t, inbox, v1alpha1.ConditionTransportsObserved, metav1.ConditionFalse, v1alpha1.ReasonProbeFailed,
 		"failed (SecretNotFound): Secret database does not exist "+
-			"in namespace "+namespace+". Create it; the operator notices it at once.")
+			"in namespace "+namespace+". Correct its name in the spec, or create it. The operator notices a new Secret at once.")
 	putSecretValues(t, namespace, "database", map[string]string{"url": target})
 	awaitParity(t, inbox, v1alpha1.ConditionTransportsObserved, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
 	mustReportPending(t, inbox, "failed", 2)

@@ -33,7 +33,7 @@ func TestRBAC_NamespacedSecretGetSuffices(t *testing.T) {
 		"kubectl -n "+namespace+" create rolebinding ", "--serviceaccount=platform:manager-that-gets-secrets")
 	bindSecretReader(t, user, namespace)
 	await(t, inbox, v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, v1alpha1.ReasonSecretNotFound,
-		"notices it within a minute")
+		"notices a new Secret within a minute")
 	putSecret(t, namespace, "url", pgtest.Shared(t).NewDatabase(t))
 	awaitReady(t, inbox) // at the slow recheck, because Secrets are not watched
 }

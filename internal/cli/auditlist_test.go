@@ -27,7 +27,7 @@ func listText(t *testing.T, entries ...audit.Entry) string {
 
 func failedEntry(row, class string, finding audit.Finding) audit.Entry {
 	return audit.Entry{
-		Row: row, Source: "table public.messenger_messages", Queue: "failed", Class: class, MessageID: listedID, Finding: finding,
+		Row: row, Source: "public.messenger_messages", Queue: "failed", Class: class, MessageID: listedID, Finding: finding,
 	}
 }
 
@@ -62,18 +62,18 @@ func TestListPrinter_ExplainsOnlyVerdictsThatOccur(t *testing.T) {
 	old := audit.Finding{Verdict: audit.Unknown, Reason: "It is old."}
 	batched := audit.Finding{Verdict: audit.Unknown, Reason: "It is batched."}
 	elsewhere := failedEntry("1", "Mail", old)
-	elsewhere.Source = "table public.parked"
+	elsewhere.Source = "public.parked"
 
 	text := listText(t, failedEntry("1", "Order", old), elsewhere, failedEntry("2", "Order", batched),
 		failedEntry("3", "Order", audit.Finding{Verdict: audit.Handled}))
 
-	must.Equal(t, text, `Queue "failed" in table public.messenger_messages:
+	must.Equal(t, text, `Queue "failed" in public.messenger_messages:
 ROW  AGE   CLASS  MESSAGE ID                            VERDICT
 1    120d  Order  01a2a84e-7c65-79b1-8e31-5f0c2d9b7a44  unknown (1)
 2    120d  Order  01a2a84e-7c65-79b1-8e31-5f0c2d9b7a44  unknown (2)
 3    120d  Order  01a2a84e-7c65-79b1-8e31-5f0c2d9b7a44  handled
 
-Queue "failed" in table public.parked:
+Queue "failed" in public.parked:
 ROW  AGE   CLASS  MESSAGE ID                            VERDICT
 1    120d  Mail   01a2a84e-7c65-79b1-8e31-5f0c2d9b7a44  unknown (1)
 

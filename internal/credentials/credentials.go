@@ -125,7 +125,7 @@ func parseSecret(values map[string]string, key string) (postgres.Settings, error
 	}
 	if settings["user"] == "" {
 		return nil, invalid("none of the keys DATABASE_URL, url, uri, database-url, username and user has a value: " +
-			"set key to the key that holds the URL or, if there is only a password, add username")
+			"store the URL under DATABASE_URL, or name its key in the spec; if the Secret has only a password, add username")
 	}
 	if net.ParseIP(settings["host"]) != nil {
 		settings["port"] = cmp.Or(settings["port"], "5432")

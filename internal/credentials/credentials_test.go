@@ -48,7 +48,7 @@ func TestDatabase_ReadsSecretLayouts(t *testing.T) {
 		"IPv6 host":                   {literals, data{"host": "fd00::1", "user": "u"}, "[fd00::1]:5432/app as u"},
 		"explicit key":                {withKey, data{"dsn": url, "url": "x"}, "h:5432/d as u"},
 		"missing explicit key":        {withKey, data{"url": url}, `Secret db: the key "dsn" has no value`},
-		"no known key":                {literals, data{"dsn": url}, "set key to"},
+		"no known key":                {literals, data{"dsn": url}, "name its key in the spec"},
 		"no host":                     {v1alpha1.DatabaseSpec{Name: "d"}, data{"user": "u"}, "set spec.database.host"},
 		"no database":                 {v1alpha1.DatabaseSpec{Host: "h"}, data{"user": "postgres"}, "set spec.database.name"},
 		"only a password":             {literals, data{"password": "hunter2"}, "add username"},

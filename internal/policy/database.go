@@ -120,7 +120,7 @@ func (e *evaluation) planAdvice() string {
 		return schema.Building
 	case spec.Schema.Policy == v1alpha1.SchemaPolicyObserve:
 		return "spec.schema.policy is Observe, so the operator does not create or change the table. " +
-			"Add the SQL to your own migration. " + advice.findPlanSQL
+			"Do that with a migration of your application. " + advice.findPlanSQL
 	case spec.Suspend:
 		return "Set spec.suspend to false to apply " + advice.planSQL + "."
 	case schema.ApplyFailure != nil:

@@ -21,13 +21,13 @@ type wording struct {
 var (
 	clusterWording = wording{
 		planSQL:        "status.schema.plan",
-		findPlanSQL:    "It is in status.schema.plan, and inbox migrate --dry-run prints it.",
+		findPlanSQL:    "The SQL is in status.schema.plan.",
 		applyPlan:      "The operator will migrate the table.",
 		canAcknowledge: true,
 	}
 	standaloneWording = wording{
 		planSQL:     "the output of inbox migrate --dry-run",
-		findPlanSQL: "inbox migrate --dry-run prints it.",
+		findPlanSQL: "For the SQL, run inbox migrate --dry-run on this manifest.",
 		applyPlan:   "Without the operator, run inbox migrate on this manifest.",
 	}
 )

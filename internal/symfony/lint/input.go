@@ -62,7 +62,7 @@ var manifestDiffers = &Rule{
 	ID:       "manifest-differs",
 	Severity: Error,
 	Summary:  "The manifest differs from the configuration, so the operator may delete records that are needed.",
-	Fix:      "Update the manifest. inbox import prints the current values.",
+	Fix:      "Correct whichever of the two is wrong. inbox import prints the manifest that matches the configuration.",
 	check: func(s *subject, report reporter) {
 		for _, difference := range s.differences {
 			if !difference.Unconfirmed {
