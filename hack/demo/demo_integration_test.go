@@ -4,6 +4,7 @@ package main
 
 import (
 	"io"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -13,8 +14,11 @@ import (
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-// auditAge matches the age in a row of "inbox audit --list".
-var auditAge = regexp.MustCompile(`(?m)^ +\d+ +(\d+[dh]\w*) +App`)
+var (
+	// readmeList matches the README's output of "inbox audit --list", which it attributes to the demo.
+	readmeList = regexp.MustCompile("(?s)```text\n(Queue .*?)\\.\\.\\.\n```")
+	messageID  = regexp.MustCompile(`[0-9a-f]{8}(\.\.\.|[0-9a-f-]{24,28})`)
+)
 
 // Each step of the demo checks its own result. The tutorial's test runs the demo in a cluster.
 func TestDemo_RunsWithCLI(t *testing.T) {
@@ -26,9 +30,13 @@ func TestDemo_RunsWithCLI(t *testing.T) {
 	must.Succeed(t, d.runWithCLI(t.Context()))
 	must.Equal(t, d.result, result{shipmentsAlone: 2, shipmentsWithOperator: 1, renewed: 1}, "result")
 
-	var ages []string
-	for _, row := range auditAge.FindAllStringSubmatch(printed.String(), -1) {
-		ages = append(ages, row[1])
+	readme := must.Get(os.ReadFile("../../README.md")).Or(t)
+	for line := range strings.Lines(string(readmeList.FindSubmatch(readme)[1])) {
+		must.Contain(t, withoutIDs(printed.String()), withoutIDs(line))
 	}
-	must.Equal(t, strings.Join(ages, " "), "8d 2d 90d", "ages in the audit's list, which the README shows")
+}
+
+// withoutIDs removes the message ids, which are random, and the alignment that depends on their length.
+func withoutIDs(text string) string {
+	return strings.Join(strings.Fields(messageID.ReplaceAllString(text, "")), " ")
 }
