@@ -72,7 +72,7 @@ func TestDatabase_RecoversFromOutage(t *testing.T) {
 		},
 		"no such key": {
 			func(good string) string { return good }, "dsn", v1alpha1.ReasonInvalidSecret,
-			[]string{"DATABASE_URL", "set key"}, false, false,
+			[]string{"DATABASE_URL", "name its key"}, false, false,
 		},
 		"oversized value": {
 			func(good string) string { return good + strings.Repeat("a", 32<<10) }, "url",

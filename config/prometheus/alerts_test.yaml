@@ -200,8 +200,9 @@ tests:
       exp_annotations:
         summary: A failed message of inbox shop/orders is near or past its maxAge.
         description: >-
-          The oldest message of failure transport failed is 19h 23m 20s old; maxAge is 1d 0h 0m 0s. Check it with
-          inbox audit --list, then retry or remove it.
+          The oldest message of failure transport failed is 19h 23m 20s old; maxAge is 1d 0h 0m 0s.
+          Find out whether it was handled, then retry or remove it. For a Doctrine or Redis queue, inbox audit --list
+          gives a verdict. For other brokers, look at the application's data.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxfailedmessageold
 
 - name: stopped, slow and healthy outbox relays
