@@ -65,6 +65,7 @@ func renameResource(t *testing.T, terminal *shell) {
 	for _, c := range commandsIn(t, section(t, moveGuide, "Rename a resource")) {
 		if strings.HasPrefix(c.text, "kubectl get") {
 			terminal.run(t, command{text: "kubectl wait --for=condition=RecordsRenewed inbox/shop --timeout=3m"})
+			terminal.run(t, command{text: "kubectl wait --for=condition=PruningHealthy inbox/shop --timeout=3m"})
 		}
 		terminal.run(t, c)
 	}
