@@ -3,9 +3,12 @@
 package postgres_test
 
 import (
+	"bufio"
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"strings"
 	"sync/atomic"
@@ -53,6 +56,35 @@ func countingHost(t *testing.T) (string, *atomic.Int64) {
 		}
 	})
 	return listener.Addr().String(), connections
+}
+
+// countingProxy forwards connections to a PostgreSQL address and counts the logins. It does not count
+// cancel requests, which the driver sends in the background after a timeout.
+func countingProxy(t *testing.T, address string) (string, *atomic.Int64) {
+	t.Helper()
+	const cancelRequestCode = 80877102
+	logins := new(atomic.Int64)
+	proxy := must.Get(hostile.Start(t.Context(), "127.0.0.1", func(ctx context.Context, client net.Conn) {
+		input := bufio.NewReader(client)
+		header, err := input.Peek(8) // the length and the code of the first message
+		if err != nil {
+			return
+		}
+		if binary.BigEndian.Uint32(header[4:]) != cancelRequestCode {
+			logins.Add(1)
+		}
+		server, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+		if err != nil {
+			return // the client reports the closed connection
+		}
+		go func() {
+			_, _ = io.Copy(server, input)
+			_ = server.Close()
+		}()
+		_, _ = io.Copy(client, server)
+	})).Or(t)
+	must.Cleanup(t, proxy.Stop)
+	return proxy.Address(), logins
 }
 
 func assertTimeout(t *testing.T, err error, address string) {
@@ -120,40 +152,40 @@ func TestGet_DoesNotCacheFastFailure(t *testing.T) {
 // The pooler accepts connections itself, so only a query shows that the server hangs.
 func TestPools_DetectHangBehindPooler(t *testing.T) {
 	t.Parallel()
-	const timeout = 3 * time.Second
+	// The short timeout applies only while the server hangs, so no healthy login has to beat it.
+	const shortTimeout, longTimeout = time.Second, 3 * time.Minute
 	s := pgtest.Run(t, pgtest.Options{})
-	address := pgbouncer.Run(t, s, pgbouncer.Options{Mode: pgbouncer.Transaction, PoolSize: 1}).Address()
+	pooler := pgbouncer.Run(t, s, pgbouncer.Options{Mode: pgbouncer.Transaction, PoolSize: 1})
+	address, logins := countingProxy(t, pooler.Address())
 	c := connect.Config(t, fmt.Sprintf("postgresql://postgres:%s@%s/postgres?sslmode=disable", s.Password(), address))
 	clock := new(manualClock)
-	o := postgres.PoolOptions{Clock: clock.now, Limits: postgres.Limits{ConnectTimeout: timeout}}
-	p := newPools(t, o)
+	p := newPools(t, postgres.PoolOptions{Clock: clock.now, Limits: postgres.Limits{ConnectTimeout: longTimeout}})
 	before := mustGet(t, p, "a", c)
+	loginsPerDial := logins.Swap(0) // PgBouncer refuses the startup parameters of the first login
 	must.Succeed(t, s.Pause())
 	t.Cleanup(func() { _ = s.Resume() })
+	p.SetConnectTimeout(shortTimeout)
 
-	within := func(limit time.Duration, what string, try func() error) {
-		t.Helper()
-		started := time.Now()
-		assertTimeout(t, try(), address)
-		if took := time.Since(started); took > limit {
-			t.Errorf("%s took %s", what, took)
-		}
+	// Each further login would make the caller wait for another timeout.
+	_, err := before.Exec(t.Context(), "SELECT 1")
+	assertTimeout(t, err, address)
+	must.Equal(t, logins.Swap(0), 0, "logins of a query")
+
+	_, err = p.Get(t.Context(), "a", c)
+	assertTimeout(t, err, address)
+	must.Equal(t, logins.Swap(0), 0, "logins of Get during backoff")
+	must.Equal(t, p.Dials(), 0, "dials during backoff")
+
+	fresh := newPools(t, postgres.PoolOptions{Clock: clock.now, Limits: postgres.Limits{ConnectTimeout: shortTimeout}})
+	_, err = fresh.Get(t.Context(), "a", c)
+	assertTimeout(t, err, address)
+	if got := logins.Load(); got > loginsPerDial {
+		t.Errorf("%d logins for Get of a new pool, want at most %d", got, loginsPerDial)
 	}
-	within(2*timeout-time.Second/2, "a query", func() error {
-		_, err := before.Exec(t.Context(), "SELECT 1")
-		return err
-	})
-	within(timeout-time.Second/2, "Get during backoff", func() error {
-		_, err := p.Get(t.Context(), "a", c)
-		return err
-	})
-	within(2*timeout-time.Second/2, "Get of a new pool", func() error {
-		_, err := newPools(t, o).Get(t.Context(), "a", c)
-		return err
-	})
 	must.Equal(t, p.Len(), 0, "open pools")
 
 	must.Succeed(t, s.Resume())
+	p.SetConnectTimeout(longTimeout)
 	wait.Until(t, "the server answers again", func() bool {
 		clock.advance(time.Minute)
 		pool, err := p.Get(t.Context(), "a", c)
