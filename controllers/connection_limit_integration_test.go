@@ -39,9 +39,7 @@ func TestConnections_AreBoundedPerDatabase(t *testing.T) {
 				apply(t, inbox)
 				inboxes = append(inboxes, inbox)
 			}
-			// No resource can migrate through PgBouncer. Rechecked every second, those that have had their
-			// turn would keep the two slots busy, and delay the first reconcile of the others.
-			startManagerWithoutRechecks(t, namespace)
+			startManager(t, namespace)
 			for _, inbox := range inboxes {
 				await(t, inbox, v1alpha1.ConditionDatabaseReachable, "True", v1alpha1.ReasonSucceeded)
 			}

@@ -25,13 +25,14 @@ var errNoSlot = errors.New("other resources use the database")
 // must wait, either for a connection attempt (postgres.ErrConnecting) or for other reconciles of the
 // database (errNoSlot). The resource is enqueued again when the wait is over.
 func (r *Reconciler) connect(ctx context.Context, s *scope) error {
+	key := owner(client.ObjectKeyFromObject(s.Inbox))
 	config, err := r.resolver(ctx, s.Inbox).Database(nil)
 	if err != nil {
+		r.Pools.Dequeue(key) // A slot may be reserved for this reconcile.
 		s.ConnectionFailed(err)
 		return nil
 	}
 	s.config = config
-	key := owner(client.ObjectKeyFromObject(s.Inbox))
 	if s.releaseSlot = r.Pools.TryAcquire(key, config); s.releaseSlot == nil {
 		return errNoSlot
 	}

@@ -37,11 +37,11 @@ func (p *Pools) CheckHealth(ctx context.Context, rounds int) {
 	}
 }
 
-// StateSize returns the total number of owners, targets, limiters and queued requests.
+// StateSize returns the total number of owners, targets, limiters, queued requests and reservations.
 func (p *Pools) StateSize() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return len(p.owners) + len(p.targets) + len(p.limiters) + len(p.queue)
+	return len(p.owners) + len(p.targets) + len(p.limiters) + len(p.queue) + len(p.reserved)
 }
 
 func (p *Pools) count(matches func(*target) bool) (n int) {

@@ -50,10 +50,11 @@ type Pools struct {
 
 	mu       sync.Mutex
 	closed   bool
-	targets  map[string]*target  // by fingerprint
-	owners   map[string]*target  // the last target that worked for each owner
-	limiters map[string]*limiter // by server or database address
-	queue    []slotRequest       // oldest first
+	targets  map[string]*target     // by fingerprint
+	owners   map[string]*target     // the last target that worked for each owner
+	limiters map[string]*limiter    // by server or database address
+	queue    []slotRequest          // oldest first
+	reserved map[string]reservation // by owner
 
 	notify func(owner string, reachable bool) // nil unless Watch runs
 }
@@ -97,6 +98,7 @@ func NewPools(o PoolOptions) *Pools {
 		targets:  map[string]*target{},
 		owners:   map[string]*target{},
 		limiters: map[string]*limiter{},
+		reserved: map[string]reservation{},
 	}
 }
 

@@ -17,12 +17,14 @@ const (
 	dialsPerServer = 8
 	// dialBypassAfter is how long a server may be unresponsive before dials ignore dialsPerServer.
 	dialBypassAfter = 2 * time.Second
+	// reservationTimeout is how long a slot is reserved for a notified owner, which may never return.
+	reservationTimeout = 5 * time.Second
 )
 
 // limiter counts the users of one server or one database. Pools.mu guards it.
 type limiter struct {
 	slots      int
-	active     int           // slots in use
+	active     int           // slots in use or reserved
 	pools      int           // open pools
 	lastAnswer time.Time     // when the server last answered a dial; servers only
 	dials      chan struct{} // semaphore; servers only
@@ -55,6 +57,12 @@ type slotRequest struct {
 	owner string
 }
 
+// reservation holds a slot for a notified owner, so that a newcomer cannot take the slot first.
+type reservation struct {
+	scope
+	expires time.Time
+}
+
 func (p *Pools) scopeLocked(c *Config) scope {
 	server := c.server()
 	database := server + "\x00" + c.Database()
@@ -85,21 +93,17 @@ func (p *Pools) deleteUnusedLimitersLocked() {
 // TryAcquire takes a slot, which permits the owner to use the database of c until it calls release.
 // A database has two slots, and a server as many as fit into a quarter of its max_connections.
 //
-// If no slot is free, TryAcquire returns nil, and Watch notifies the owner when to try again. Callers
-// must also retry on a timer: only one owner is notified per free slot, and if that owner does not
-// take the slot, the next one is not notified.
+// If no slot is free, TryAcquire queues the owner and returns nil. A slot that becomes free is reserved
+// for the owner that has waited longest, and Watch notifies that owner to try again. Callers must also
+// retry on a timer, because an owner that does not return within 5s loses its place in the queue.
 func (p *Pools) TryAcquire(owner string, c *Config) (release func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.expireReservationsLocked()
 	s := p.scopeLocked(c)
-	if !s.hasFreeSlot() {
-		if request := (slotRequest{s, owner}); !slices.Contains(p.queue, request) {
-			p.queue = append(p.queue, request)
-		}
+	if !p.acquireOrQueueLocked(owner, s) {
 		return nil
 	}
-	p.dequeueLocked(owner)
-	s.addActive(1)
 	return sync.OnceFunc(func() {
 		p.Trim(owner)
 		p.mu.Lock()
@@ -109,24 +113,69 @@ func (p *Pools) TryAcquire(owner string, c *Config) (release func()) {
 	})
 }
 
-func (p *Pools) dequeueLocked(owner string) {
-	p.queue = slices.DeleteFunc(p.queue, func(r slotRequest) bool { return r.owner == owner })
+// acquireOrQueueLocked reports whether the owner got a slot. Otherwise, the owner is in the queue.
+func (p *Pools) acquireOrQueueLocked(owner string, s scope) bool {
+	if p.reserved[owner].scope == s {
+		delete(p.reserved, owner) // the slot already counts as active
+		return true
+	}
+	request := slotRequest{s, owner}
+	if slices.Contains(p.queue, request) && !s.hasFreeSlot() {
+		return false
+	}
+	p.dequeueLocked(owner) // the owner may have waited for another database
+	if !s.hasFreeSlot() {
+		p.queue = append(p.queue, request)
+		return false
+	}
+	s.addActive(1)
+	return true
 }
 
-// wakeQueueLocked dequeues and notifies as many of the server's queued owners as have a free slot.
-func (p *Pools) wakeQueueLocked(server *limiter) {
-	woken := map[string]bool{}
-	perDatabase := map[*limiter]int{}
-	p.queue = slices.DeleteFunc(p.queue, func(r slotRequest) bool {
-		serverFull := server.active+len(woken) >= server.slots
-		databaseFull := r.database.active+perDatabase[r.database] >= r.database.slots
-		if r.server != server || serverFull || databaseFull {
-			return false
+// Dequeue removes an owner that no longer needs a slot from the queue. A slot that was reserved for
+// the owner passes to the next one.
+func (p *Pools) Dequeue(owner string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.dequeueLocked(owner)
+}
+
+func (p *Pools) dequeueLocked(owner string) {
+	p.queue = slices.DeleteFunc(p.queue, func(r slotRequest) bool { return r.owner == owner })
+	if r, found := p.reserved[owner]; found {
+		delete(p.reserved, owner)
+		r.addActive(-1)
+		p.wakeQueueLocked(r.server)
+	}
+}
+
+func (p *Pools) expireReservations() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.expireReservationsLocked()
+}
+
+func (p *Pools) expireReservationsLocked() {
+	now := p.options.Clock()
+	for owner, r := range p.reserved {
+		if !now.Before(r.expires) {
+			p.dequeueLocked(owner)
 		}
-		woken[r.owner] = true
-		perDatabase[r.database]++
-		return true
-	})
+	}
+}
+
+// wakeQueueLocked reserves the server's free slots for the oldest queued owners, and notifies them.
+func (p *Pools) wakeQueueLocked(server *limiter) {
+	expires := p.options.Clock().Add(reservationTimeout)
+	woken := map[string]bool{}
+	for _, r := range p.queue {
+		if r.server == server && r.hasFreeSlot() {
+			r.addActive(1)
+			p.reserved[r.owner] = reservation{r.scope, expires}
+			woken[r.owner] = true
+		}
+	}
+	p.queue = slices.DeleteFunc(p.queue, func(r slotRequest) bool { return woken[r.owner] })
 	p.notifyLocked(woken, true)
 }
 

@@ -271,7 +271,7 @@ func TestPools_LeakNoState(t *testing.T) {
 func TestTryAcquire_NotifiesOnlyQueuedOwners(t *testing.T) {
 	t.Parallel()
 	config := connect.Config(t, pgtest.Shared(t).NewDatabase(t))
-	p := newPools(t, postgres.PoolOptions{})
+	p := newPools(t, postgres.PoolOptions{Clock: new(manualClock).now})
 	watchCtx, stop := context.WithCancel(t.Context())
 	defer stop()
 	notified := &notifications{}
@@ -292,11 +292,11 @@ func TestTryAcquire_NotifiesOnlyQueuedOwners(t *testing.T) {
 	p.Forget("deleted")
 	releaseA()
 	wantNotified("c")
-	releaseD := p.TryAcquire("d", config) // d retries on its own, just before c
-	assertQueued("c")
+	assertQueued("d") // d retries on its own, just before c
+	releaseC := p.TryAcquire("c", config)
 	releaseB()
-	wantNotified("c", "c")
-	releaseD()
+	wantNotified("c", "d")
+	releaseC()
 }
 
 // A starting manager requests all databases of a server at once.
