@@ -103,9 +103,8 @@ func TestPrune_OldestIncludesScannedRangeAtTimeLimit(t *testing.T) {
 		AS 'BEGIN RETURN CASE WHEN OLD.message_id <> ''0'' THEN OLD END; END'`)
 	i.exec(`CREATE TRIGGER keep BEFORE DELETE ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION keep()`)
 	o := i.options()
-	o.BatchSize, o.MaxDuration = 100, time.Second
-	r, err := Prune(t.Context(), i.connect(i.url), o, func(Progress) { time.Sleep(o.MaxDuration) })
-	must.Succeed(t, err)
+	o.BatchSize = 100
+	r := i.pruneWatching(o, func(running *run, _ Progress) { expire(running) })
 	if first := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC); r.Result != ResultTimeLimit || r.OldestRemaining == nil ||
 		!r.OldestRemaining.Equal(first) {
 		t.Errorf("%s, the oldest is of %v, want %s: %s", r.Result, r.OldestRemaining, first, r.Message)
