@@ -180,14 +180,33 @@ func newInbox(t *testing.T, namespace, spec string) *v1alpha1.MessagingInbox {
 
 func apply(t *testing.T, object client.Object) {
 	t.Helper()
-	must.Succeed(t, retryOnTimeout(func() error { return kube.Create(t.Context(), object) }))
+	must.Succeed(t, createDespiteTimeout(t.Context(), kube, object))
 }
 
+// createDespiteTimeout creates the object. The API server may store an object although the request
+// times out, so a retry that finds the object reads it instead of failing.
+func createDespiteTimeout(ctx context.Context, c client.Client, object client.Object) error {
+	timedOut := false
+	return retryOnTimeout(func() error {
+		err := c.Create(ctx, object)
+		if timedOut && apierrors.IsAlreadyExists(err) {
+			return c.Get(ctx, client.ObjectKeyFromObject(object), object)
+		}
+		timedOut = apierrors.IsTimeout(err)
+		return err
+	})
+}
+
+// maxAttempts limits the calls of retryOnTimeout. The API server times out after about 30 seconds.
+const maxAttempts = 4
+
 // retryOnTimeout retries when the API server times out validating a large resource on a busy machine.
-func retryOnTimeout(try func() error) error {
-	err := try()
-	for apierrors.IsTimeout(err) {
-		err = try()
+// A request that timed out may have taken effect, so try must be idempotent.
+func retryOnTimeout(try func() error) (err error) {
+	for range maxAttempts {
+		if err = try(); !apierrors.IsTimeout(err) {
+			break
+		}
 	}
 	return err
 }
