@@ -1124,15 +1124,17 @@ spec:
                 == t.name || !self.transports.exists(o, o.name == t.outbox)), ''transport
                 '' + t.name + '': outbox must name another transport in spec.transports,
                 not '' + t.outbox)[0]'
-              rule: self.transports.all(t, !has(t.outbox) || (t.outbox != t.name &&
-                self.transports.exists(o, o.name == t.outbox)))
+              rule: self.transports.all(t, !has(t.outbox) || t.outbox != t.name) &&
+                sets.contains(self.transports.map(t, t.name), self.transports.map(t,
+                has(t.outbox), t.outbox))
             - message: failureTransport must name another transport in spec.transports
               messageExpression: 'self.transports.map(t, has(t.failureTransport) &&
                 (t.failureTransport == t.name || !self.transports.exists(o, o.name
                 == t.failureTransport)), ''transport '' + t.name + '': failureTransport
                 must name another transport in spec.transports, not '' + t.failureTransport)[0]'
-              rule: self.transports.all(t, !has(t.failureTransport) || (t.failureTransport
-                != t.name && self.transports.exists(f, f.name == t.failureTransport)))
+              rule: self.transports.all(t, !has(t.failureTransport) || t.failureTransport
+                != t.name) && sets.contains(self.transports.map(t, t.name), self.transports.map(t,
+                has(t.failureTransport), t.failureTransport))
             - message: each transport in dispatchesAfterCurrentBus must be declared
                 in spec.transports and have an outbox
               rule: self.transports.all(t, !has(t.dispatchesAfterCurrentBus) || sets.contains(self.transports.filter(o,
