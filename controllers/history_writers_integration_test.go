@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -158,27 +157,16 @@ type commandResult struct {
 	stdout, stderr string
 }
 
-// environmentLock guards databaseURLVariable, which the commands read from the process's environment.
-var environmentLock sync.Mutex
-
 // command runs the inbox command on the installation's database. The command's own clock is real, but
 // its decisions follow the database's clock.
 func (s *installation) command(arguments ...string) commandResult {
 	s.t.Helper()
-	url := s.target(s.t)
-	environmentLock.Lock()
-	defer environmentLock.Unlock()
-	must.Succeed(s.t, os.Setenv(databaseURLVariable, url))
-	defer func() { must.Succeed(s.t, os.Unsetenv(databaseURLVariable)) }()
-
 	var stdout, stderr strings.Builder
-	root := cli.NewRootCommand()
-	root.SetArgs(arguments)
-	root.SetOut(&stdout)
-	root.SetErr(&stderr)
-	err := root.ExecuteContext(s.t.Context())
-	if err != nil {
-		fmt.Fprintln(&stderr, err)
-	}
-	return commandResult{exitCode: runner.ExitCode(err), stdout: stdout.String(), stderr: stderr.String()}
+	exitCode := cli.Invocation{
+		Arguments: append([]string{"inbox"}, arguments...),
+		Env:       runconfig.Env{databaseURLVariable: s.target(s.t)},
+		Stdout:    &stdout,
+		Stderr:    &stderr,
+	}.Run(s.t.Context())
+	return commandResult{exitCode: exitCode, stdout: stdout.String(), stderr: stderr.String()}
 }

@@ -107,7 +107,7 @@ func newAuditCommand() *cobra.Command {
 }
 
 func (a *auditFlags) run(command *cobra.Command) error {
-	env := runconfig.ProcessEnv()
+	env := environment(command)
 	options, err := a.options(env)
 	if err != nil {
 		return err

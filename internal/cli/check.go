@@ -7,7 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -66,7 +66,13 @@ scan by the operator or under another name counts too.`,
 			if databaseURL, err = databaseToCheck(command, databaseURL); err != nil {
 				return err
 			}
-			return printChecks(command.OutOrStdout(), output, checkAll(command.Context(), inboxes, databaseURL))
+			var env runconfig.Env
+			if databaseURL != "" {
+				env = runconfig.Env{}
+				maps.Copy(env, environment(command))
+				env[databaseURLVariable] = databaseURL
+			}
+			return printChecks(command.OutOrStdout(), output, checkAll(command.Context(), inboxes, env))
 		},
 	}
 	addManifestFlags(command, &files, &output)
@@ -86,7 +92,7 @@ func databaseToCheck(command *cobra.Command, flagValue string) (string, error) {
 		}
 		return flagValue, nil
 	}
-	url, isSet := os.LookupEnv(databaseURLVariable)
+	url, isSet := environment(command)[databaseURLVariable]
 	if isSet && url == "" {
 		return "", fmt.Errorf("the environment variable %s is empty; set it to the connection URL", databaseURLVariable)
 	}
@@ -115,12 +121,8 @@ type checkReport struct {
 	leaseUnknown bool
 }
 
-func checkAll(ctx context.Context, inboxes []*v1alpha1.MessagingInbox, databaseURL string) []checkReport {
-	var env runconfig.Env
-	if databaseURL != "" {
-		env = runconfig.ProcessEnv()
-		env[databaseURLVariable] = databaseURL
-	}
+// checkAll evaluates the manifests. If env is nil, it inspects no database.
+func checkAll(ctx context.Context, inboxes []*v1alpha1.MessagingInbox, env runconfig.Env) []checkReport {
 	reports := make([]checkReport, 0, len(inboxes))
 	for i, result := range standalone.Manifests(ctx, inboxes, env) {
 		inbox := result.MessagingInbox

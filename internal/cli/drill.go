@@ -74,7 +74,7 @@ func (d *drillFlags) run(command *cobra.Command) error {
 	}
 	ctx, stop := untilSignal(command.Context())
 	defer stop()
-	report := drillTable(ctx, table, runconfig.ProcessEnv())
+	report := drillTable(ctx, table, environment(command))
 	if d.output == outputJSON {
 		return errors.Join(runner.Publish(command.OutOrStdout(), "", report), drillError(report))
 	}

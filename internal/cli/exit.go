@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"io"
 	"os"
 	"os/signal"
 	"strconv"
@@ -12,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/internal/run/runner"
 	"github.com/messaginginbox/operator/internal/symfony/messenger"
 	"github.com/messaginginbox/operator/internal/tlscert"
@@ -30,13 +32,40 @@ const (
 func Main(arguments []string, others ...*cobra.Command) int {
 	postgres.ShowRowData()
 	tlscert.NameVariables()
-	root := NewCommand(arguments)
+	invocation := Invocation{Arguments: arguments, Env: runconfig.ProcessEnv(), Stdout: os.Stdout, Stderr: os.Stderr}
+	return invocation.Run(context.Background(), others...)
+}
+
+// Invocation is one command line with its environment and output. Several can run in one process.
+type Invocation struct {
+	// Arguments start with the binary name, as in os.Args.
+	Arguments []string
+	// Env holds the INBOX_ variables. Other variables, such as KUBECONFIG, come from the process.
+	Env            runconfig.Env
+	Stdout, Stderr io.Writer
+}
+
+// Run is like Main, but leaves the process-wide wording of errors unchanged.
+func (i Invocation) Run(ctx context.Context, others ...*cobra.Command) int {
+	root := NewCommand(i.Arguments)
 	root.AddCommand(others...)
-	err := root.Execute()
+	root.SetOut(i.Stdout)
+	root.SetErr(i.Stderr)
+	err := root.ExecuteContext(context.WithValue(ctx, envKey{}, i.Env))
 	if err != nil {
-		fmt.Fprintln(os.Stderr, wrap("inbox: "+withoutCredentials(err.Error(), arguments), terminalWidth(os.Stderr), ""))
+		message := "inbox: " + withoutCredentials(err.Error(), i.Arguments)
+		_, _ = fmt.Fprintln(i.Stderr, wrap(message, terminalWidth(i.Stderr), ""))
 	}
 	return runner.ExitCode(err)
+}
+
+// envKey is the context key of Invocation.Env.
+type envKey struct{}
+
+// environment returns the variables of the command's Invocation. Without one, there are no variables.
+func environment(command *cobra.Command) runconfig.Env {
+	env, _ := command.Context().Value(envKey{}).(runconfig.Env)
+	return env
 }
 
 // withoutCredentials redacts the credentials of URLs and libpq settings found anywhere in the

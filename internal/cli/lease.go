@@ -44,7 +44,7 @@ refreshed, or an error.`,
 			if err != nil {
 				return err
 			}
-			env := runconfig.ProcessEnv()
+			env := environment(command)
 			retention, err := standalone.LowerLease(command.Context(), inbox, env, id)
 			if err != nil {
 				return err

@@ -25,7 +25,7 @@ var wrapTests = func(m *testing.M) testRun { return m.Run }
 func TestMain(m *testing.M) {
 	if os.Getenv(runAsCommand) != "" {
 		// Jobs share their implementation and their test fixtures with the CLI.
-		if len(os.Args) > 1 && os.Args[1] == runconfig.Command {
+		if isJob(os.Args) {
 			os.Exit(operator.Main(os.Args[1:]))
 		}
 		os.Exit(Main(os.Args))
@@ -33,6 +33,8 @@ func TestMain(m *testing.M) {
 	command := func() { os.Exit(Main(os.Args)) }
 	testscript.Main(wrapTests(m), map[string]func(){"inbox": command, pluginBinary: command, completionBinary: command})
 }
+
+func isJob(arguments []string) bool { return len(arguments) > 1 && arguments[1] == runconfig.Command }
 
 // TestScripts runs the scripts in testdata.
 func TestScripts(t *testing.T) {

@@ -58,11 +58,11 @@ func (m *migrateFlags) run(command *cobra.Command) error {
 	}
 	ctx, stop := untilSignal(command.Context())
 	defer stop()
-	table, err := runner.ResolveSchema(ctx, runconfig.Contract(&inbox.Spec), runconfig.ProcessEnv())
+	table, err := runner.ResolveSchema(ctx, runconfig.Contract(&inbox.Spec), environment(command))
 	if err != nil {
 		return err
 	}
-	verdict, err := runner.Plan(ctx, table, runconfig.ProcessEnv())
+	verdict, err := runner.Plan(ctx, table, environment(command))
 	if err != nil {
 		return err
 	}
@@ -83,7 +83,7 @@ func (m *migrateFlags) run(command *cobra.Command) error {
 
 // runMigration applies the migration that config describes and prints the result.
 func runMigration(ctx context.Context, command *cobra.Command, config runconfig.Config, format string) error {
-	verdict, err := runner.Migrate(ctx, config, runconfig.ProcessEnv())
+	verdict, err := runner.Migrate(ctx, config, environment(command))
 	if err != nil {
 		return err
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
-	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/internal/run/runner"
 	"github.com/messaginginbox/operator/internal/standalone"
 )
@@ -106,7 +105,7 @@ func (p *pruneFlags) run(command *cobra.Command) error {
 }
 
 func (p *pruneFlags) prune(command *cobra.Command, inbox *v1alpha1.MessagingInbox) (pruner.Report, error) {
-	env := runconfig.ProcessEnv()
+	env := environment(command)
 	plan := standalone.PlanPruning(command.Context(), inbox, env)
 	for _, warning := range plan.Warnings {
 		command.PrintErrln("Warning:", warning)

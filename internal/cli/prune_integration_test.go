@@ -37,8 +37,14 @@ func command(url string, arguments ...string) *exec.Cmd {
 	return c
 }
 
+// finish runs a command to its end. If whileRunning is nil, an inbox command runs in the test's process,
+// because a new process spends most of its time compiling the CRD's rules.
 func finish(t testing.TB, c *exec.Cmd, whileRunning func(*os.Process)) outcome {
 	t.Helper()
+	isInboxCommand := c.Args[0] == os.Args[0] && !isJob(c.Args)
+	if isInboxCommand && whileRunning == nil {
+		return invoke(t, c.Args, c.Env)
+	}
 	var stdout, stderr bytes.Buffer
 	c.Stdout, c.Stderr = &stdout, &stderr
 	must.Succeed(t, c.Start())
@@ -52,6 +58,19 @@ func finish(t testing.TB, c *exec.Cmd, whileRunning func(*os.Process)) outcome {
 		t.Fatal(err)
 	}
 	return outcome{code: c.ProcessState.ExitCode(), stdout: stdout.String(), stderr: stderr.String()}
+}
+
+// invoke runs an inbox command in this process. environ has entries of the form NAME=VALUE.
+func invoke(t testing.TB, arguments, environ []string) outcome {
+	t.Helper()
+	env := runconfig.Env{}
+	for _, entry := range environ {
+		name, value, _ := strings.Cut(entry, "=")
+		env[name] = value
+	}
+	var stdout, stderr bytes.Buffer
+	code := Invocation{Arguments: arguments, Env: env, Stdout: &stdout, Stderr: &stderr}.Run(t.Context())
+	return outcome{code: code, stdout: stdout.String(), stderr: stderr.String()}
 }
 
 // report decodes the pruning report from standard output.

@@ -40,7 +40,7 @@ func TestHelp_FitsEightyColumns(t *testing.T) {
 
 func TestReports_FitEightyColumns(t *testing.T) {
 	var out strings.Builder
-	must.Succeed(t, printCheckTable(&out, checkAll(t.Context(), must.Get(readManifests([]string{shopSample})).Or(t), ""), 80))
+	must.Succeed(t, printCheckTable(&out, checkAll(t.Context(), must.Get(readManifests([]string{shopSample})).Or(t), nil), 80))
 	long := strings.Repeat("word ", 30)
 	must.Succeed(t, printDrill(&out, drill.Report{Message: long, Checks: []drill.Check{{Expected: long, Happened: long}}}, 80))
 	must.Contain(t, out.String(), "Succeeded\n  spec.retention.applicationPeriod is 168h", "\n  expected: word", "\n  happened: word")
