@@ -44,7 +44,7 @@ const passwordSpec = `
   transports:
   - {name: orders, type: redis, observe: {secretRef: {name: redis}, queue: orders, group: workers}}
   - {name: late, type: redis, observe: {secretRef: {name: sentinels}}}
-  - {name: mail, type: amqp, failureTransport: failed, observe: {secretRef: {name: rabbitmq}, queue: mail}}
+  - {name: mail, type: amqp, failureTransport: failed, observe: {secretRef: {name: rabbitmq}, queue: letters}}
   - {name: failed, type: doctrine, inbox: false, scan: false, redelivery: {maxAge: 72h}, observe: {secretRef: {name: database}}}
   - {name: unscanned, type: doctrine, inbox: false, scan: false, observe: {table: messenger_messages}}`
 
@@ -71,14 +71,14 @@ func startServers(t *testing.T) *servers {
 	w := &servers{
 		redis: broker.Client(), redisAddress: broker.Address(),
 		sentinel: brokers.RunRedisSentinel(t, brokers.SentinelOptions{Password: anotherPassword}),
-		rabbit:   brokers.Run(t, brokers.StartRabbitMQ),
+		rabbit:   brokers.SharedRabbitMQ(t),
 	}
 	host, port, err := net.SplitHostPort(w.redisAddress)
 	must.Succeed(t, err)
 	must.Succeed(t, w.sentinel.Watch(t.Context(), "shop", host, port))
 	t.Cleanup(func() { _ = w.redis.Close() })
 	must.Succeed(t, w.redis.XGroupCreateMkStream(t.Context(), "orders", "workers", "0").Err())
-	w.rabbit.Manage(t, "queues/%2F/mail", `{"durable": true}`)
+	w.rabbit.Manage(t, "queues/%2F/letters", `{"durable": true}`)
 	return w
 }
 

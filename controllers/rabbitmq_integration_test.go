@@ -24,7 +24,7 @@ import (
 // days. The spec declares neither.
 func TestRabbitMQ_StalledQueuesBlockPruning(t *testing.T) {
 	t.Parallel()
-	broker, target, namespace := brokers.Run(t, brokers.StartRabbitMQ), pgtest.Shared(t).NewDatabase(t), newManagedNamespace(t)
+	broker, target, namespace := brokers.SharedRabbitMQ(t), pgtest.Shared(t).NewDatabase(t), newManagedNamespace(t)
 	broker.Manage(t, "policies/%2F/dead",
 		`{"pattern": "^mail$", "definition": {"dead-letter-exchange": "dead"}, "apply-to": "queues"}`)
 	broker.Manage(t, "queues/%2F/mail", `{"durable": true}`)

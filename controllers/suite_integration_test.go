@@ -32,6 +32,7 @@ import (
 	"github.com/messaginginbox/operator/internal/manifest"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/test/support/apiserver"
+	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/support/wait"
@@ -64,6 +65,7 @@ func runSuite(m *testing.M) int {
 	if kube, err = apiserver.Client(restConfig, clientgoscheme.AddToScheme, v1alpha1.AddToScheme); err != nil {
 		panic(err)
 	}
+	defer brokers.StopShared()
 	// An automatic ANALYZE would change the table statistics at unpredictable times.
 	return pgtest.Main(m, pgtest.Options{Settings: map[string]string{"autovacuum": "off"}})
 }

@@ -39,7 +39,7 @@ func publish(t testing.TB, channel *amqp.Channel, queue string, arguments amqp.T
 }
 
 func TestProbe_AMQP(t *testing.T) {
-	server := brokers.Run(t, brokers.StartRabbitMQ)
+	server := brokers.SharedRabbitMQ(t)
 	createPolicies(t, server)
 	for name, test := range map[string]func(*testing.T, *brokers.RabbitMQ){
 		"counts messages by state":              testAMQPCounts,

@@ -25,7 +25,7 @@ func TestObserver_HundredResourcesShareConnections(t *testing.T) {
 	targets := []probe.Target{
 		doctrineTarget(t, "doctrine://default", counters["doctrine"].URL, probe.Place{}),
 		newTarget(t, redelivery.Redis, counters["redis"].URL+"/orders", probe.Place{}),
-		newTarget(t, redelivery.AMQP, counters["amqp"].URL, probe.Place{Queue: "orders"}),
+		newTarget(t, redelivery.AMQP, counters["amqp"].URL, probe.Place{Queue: server.queue}),
 	}
 	const owners, rounds = 100, 2
 	ended := make(chan string, owners)

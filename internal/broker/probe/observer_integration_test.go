@@ -4,6 +4,7 @@ package probe_test
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
 	"net"
 	"sync/atomic"
@@ -215,6 +216,7 @@ type servers struct {
 	database string
 	redis    *brokers.Redis
 	rabbitmq *brokers.RabbitMQ
+	queue    string // in RabbitMQ
 	targets  map[string]probe.Target
 }
 
@@ -225,7 +227,7 @@ func (s *servers) transports() []probe.Target {
 
 func startServers(t testing.TB) *servers {
 	t.Helper()
-	s := &servers{database: newDatabase(t), redis: brokers.RunRedis(t), rabbitmq: brokers.Run(t, brokers.StartRabbitMQ)}
+	s := &servers{database: newDatabase(t), redis: brokers.RunRedis(t), rabbitmq: brokers.SharedRabbitMQ(t)}
 	pgtest.ExecuteAt(t, s.database, messagesTable)
 	pgtest.ExecuteAt(t, s.database, `INSERT INTO messenger_messages (body, headers, queue_name, created_at, available_at)
 		SELECT 'x', '{}', 'default', '2024-01-01', '2024-01-01' FROM generate_series(1, 1000)`)
@@ -235,11 +237,12 @@ func startServers(t testing.TB) *servers {
 	must.Succeed(t, client.Close())
 	channel := openChannel(t, s.rabbitmq.URL())
 	published := time.Now().UTC().Truncate(time.Second)
-	publish(t, channel, "orders", nil, rabbitmq.Publishing{Timestamp: published})
+	s.queue = "orders-" + rand.Text() // Tests and benchmarks share the node.
+	publish(t, channel, s.queue, nil, rabbitmq.Publishing{Timestamp: published})
 	s.targets = map[string]probe.Target{
 		"redis":    newTarget(t, redelivery.Redis, s.redis.URL()+"/orders", probe.Place{}),
 		"doctrine": doctrineTarget(t, "doctrine://default", s.database, probe.Place{}),
-		"amqp":     newTarget(t, redelivery.AMQP, s.rabbitmq.ManagementURL(), probe.Place{Queue: "orders"}),
+		"amqp":     newTarget(t, redelivery.AMQP, s.rabbitmq.ManagementURL(), probe.Place{Queue: s.queue}),
 	}
 	awaitObservation(t, s.targets["amqp"], queuestate.Observation{Pending: 1, Oldest: new(published)})
 	return s

@@ -16,12 +16,17 @@ import (
 	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/internal/tlscert"
+	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/support/wait"
 )
 
-func TestMain(m *testing.M) { os.Exit(pgtest.Main(m, pgtest.Options{})) }
+func TestMain(m *testing.M) {
+	code := pgtest.Main(m, pgtest.Options{})
+	brokers.StopShared()
+	os.Exit(code)
+}
 
 func newTarget(t testing.TB, transportType redelivery.Type, url string, place probe.Place) probe.Target {
 	t.Helper()

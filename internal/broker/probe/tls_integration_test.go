@@ -144,16 +144,15 @@ func TestRedis_TimesOutWithTLS(t *testing.T) {
 
 func TestAMQP_TLS(t *testing.T) {
 	t.Parallel()
-	ca, otherCA := certificates.New(t), certificates.New(t)
-	server := brokers.Run(t,
-		func(ctx context.Context) (*brokers.RabbitMQ, error) { return brokers.StartRabbitMQTLS(ctx, ca) })
+	server := brokers.SharedRabbitMQ(t)
+	ca, otherCA := server.CA(), certificates.New(t)
 	first := time.Unix(1700000000, 0).UTC()
-	publish(t, openChannel(t, server.URL()), "orders", nil, amqp.Publishing{Timestamp: first},
+	publish(t, openChannel(t, server.URL()), "payments", nil, amqp.Publishing{Timestamp: first},
 		amqp.Publishing{Timestamp: first.Add(time.Minute)})
 	host := server.ManagementHost()
 	want := queuestate.Observation{Pending: 2, Oldest: new(first)}
 	targetAt := func(url string, trusted []byte) probe.Target {
-		target := withCA(newTarget(t, redelivery.AMQP, url, probe.Place{Queue: "orders"}), trusted)
+		target := withCA(newTarget(t, redelivery.AMQP, url, probe.Place{Queue: "payments"}), trusted)
 		if strings.HasPrefix(url, "amqps:") {
 			return probe.WithManagementPort(target, server.ManagementTLSPort())
 		}
@@ -164,8 +163,8 @@ func TestAMQP_TLS(t *testing.T) {
 		ca  []byte
 	}{
 		"management URL":                 {server.ManagementTLSURL(), ca.PEM},
-		"from an amqps DSN":              {"amqps://guest:guest@" + net.JoinHostPort(host, "5671") + "/%2f/orders", ca.PEM},
-		"without TLS, from an amqp DSN":  {"amqp://guest:guest@" + host + "/%2f/orders", nil},
+		"from an amqps DSN":              {"amqps://guest:guest@" + net.JoinHostPort(host, "5671") + "/%2f/payments", ca.PEM},
+		"without TLS, from an amqp DSN":  {"amqp://guest:guest@" + host + "/%2f/payments", nil},
 		"without TLS, with a CA":         {server.ManagementURL(), ca.PEM},
 		"from an amqps DSN with no port": {"amqps://guest:guest@" + host, ca.PEM},
 	} {

@@ -28,6 +28,7 @@ type RabbitMQ struct {
 	management  string                    // host:port of the management API
 	tlsPort     int                       // of the management API, if it has a certificate
 	certificate *certificates.Certificate // for the management API; nil disables TLS
+	ca          *certificates.CA          // the issuer of certificate
 	settings    []string                  // extra lines for rabbitmq.conf
 }
 
@@ -36,6 +37,7 @@ type RabbitMQ struct {
 const serverVariable = "TEST_RABBITMQ_SERVER"
 
 // StartRabbitMQ starts a node and waits until it accepts connections. ctx bounds only the startup.
+// Only one node of the machine starts at a time. Tests should prefer SharedRabbitMQ.
 func StartRabbitMQ(ctx context.Context) (*RabbitMQ, error) {
 	ports, err := process.FreePorts(ctx, host, 1)
 	if err != nil {
@@ -56,7 +58,8 @@ func StartRabbitMQTLS(ctx context.Context, ca *certificates.CA, settings ...stri
 		return nil, err
 	}
 	return startRabbitMQ(ctx, &RabbitMQ{
-		management: net.JoinHostPort(host, strconv.Itoa(ports[0])), tlsPort: ports[1], certificate: &certificate, settings: settings,
+		management: net.JoinHostPort(host, strconv.Itoa(ports[0])), tlsPort: ports[1],
+		certificate: &certificate, ca: ca, settings: settings,
 	})
 }
 
@@ -73,6 +76,12 @@ func startRabbitMQ(ctx context.Context, s *RabbitMQ) (*RabbitMQ, error) {
 	if err != nil {
 		return nil, err
 	}
+	// A node needs many seconds of CPU to start, and several at once can miss their timeout.
+	unlock, err := process.Lock("rabbitmq-start")
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
 	if s.dir, err = os.MkdirTemp("", "rabbitmq-"); err != nil {
 		return nil, err
 	}
@@ -204,6 +213,9 @@ func (s *RabbitMQ) ManagementTLSPort() string { return strconv.Itoa(s.tlsPort) }
 func (s *RabbitMQ) ManagementTLSURL() string {
 	return "https://guest:guest@" + net.JoinHostPort(s.ManagementHost(), s.ManagementTLSPort()) + s.prefix()
 }
+
+// CA returns the issuer of the management API's certificate. It requires StartRabbitMQTLS.
+func (s *RabbitMQ) CA() *certificates.CA { return s.ca }
 
 // Stop stops the node and its port mapper, and removes their files.
 func (s *RabbitMQ) Stop() error {

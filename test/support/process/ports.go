@@ -7,7 +7,6 @@ import (
 	"math/rand/v2"
 	"net"
 	"os"
-	"path/filepath"
 	"strconv"
 	"sync"
 	"syscall"
@@ -23,10 +22,7 @@ const (
 // reserved is the set of ports that this process has tried to reserve.
 var reserved sync.Map
 
-var reservations = sync.OnceValues(func() (*os.File, error) {
-	name := filepath.Join(os.TempDir(), fmt.Sprintf("messaging-inbox-ports-%d", os.Getuid()))
-	return os.OpenFile(name, os.O_CREATE|os.O_RDWR, 0o600) // #nosec G304 -- a test tool
-})
+var reservations = sync.OnceValues(func() (*os.File, error) { return openLockFile("ports") })
 
 // reserve claims a port among all test processes and reports whether it succeeded. It locks the
 // port's byte in a shared file. The kernel releases the lock when the process exits.
