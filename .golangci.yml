@@ -2,7 +2,7 @@ version: "2"
 
 run:
   allow-serial-runners: true # a second run waits for the first
-  build-tags: [integration, e2e, bench, site]
+  build-tags: [integration, extended, e2e, bench, site]
 
 linters:
   default: none

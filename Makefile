@@ -71,18 +71,26 @@ demo-notice:
 	@[ -n "$(CLI)$(INBOX_TEST_CONTEXT)" ] || \
 		hack/with-progress "Checking whether Kubernetes must be compiled" go -C hack/cluster run ./notice
 
+# The tests have two tiers, which build tags select. CONTRIBUTING.md says which tier a test belongs to.
+FIRST_TIER = -tags integration -timeout 30m
+BOTH_TIERS = -tags integration,extended -timeout 30m
+with_api_server = assets=$$(go -C hack/cluster run . binaries --envtest) && KUBEBUILDER_ASSETS="$$assets"
+# gotestsum prints each package's result as it arrives, and ends with the number of tests.
+GOTESTSUM = $(call tool,gotestsum) --format pkgname --format-hide-empty-pkg --format-icons text --
+
+# GOGC trades memory for CPU time in the compiler, the tests and the API server.
 .PHONY: test
 test: PURPOSE = test
-test: dependencies ## Run the unit and integration tests against PostgreSQL, brokers and an API server.
-	@echo "With a cold build cache, it takes several minutes before the first result appears."
+test: dependencies ## Run the unit tests, and the integration tests against PostgreSQL, Redis and an API server.
+	@echo "With a cold build cache, it takes a few minutes before the first result appears."
 	@for module in . hack/cluster; do hack/with-progress "Still downloading Go modules" go -C $$module mod download || exit; done
-	@hack/run-parts test-integration
+	@$(with_api_server) GOGC=400 $(GOTESTSUM) $(FIRST_TIER) ./...
 
 # The end-to-end tests mostly wait, so the parts without timeouts run meanwhile.
 # .github/workflows/test.yaml lists the same parts.
 .PHONY: test-all
 test-all: ## Run make test and every other check, including the end-to-end tests.
-	@hack/run-parts test dependencies test-race test-model test-faults test-chart test-versions test-e2e \
+	@hack/run-parts test dependencies test-extended test-race test-model test-faults test-chart test-versions test-e2e \
 		--meanwhile fmt-check check-generated lint coverage test-tools fuzz test-alerts test-site
 
 .PHONY: check
@@ -99,21 +107,19 @@ coverage: ## Fail unless the tests cover every statement of the redelivery windo
 	@result=$$(go test -cover ./internal/redelivery); echo "$$result"; grep -q '^ok .*coverage: 100.0% ' <<<"$$result"
 
 # FUZZTIME is a count, because Go's fuzzer can fail at a time limit on a busy machine.
+FUZZTIME ?= 50000x
+FUZZ_SEED ?= 1
+
 .PHONY: fuzz
-fuzz: ## Fuzz the Symfony configuration parsers with FUZZTIME inputs each (default: 50000x).
-	@for target in FuzzLoad FuzzDotenv; do \
-		(set -x; go test -run '^$$' -fuzz "^$$target\$$" -fuzztime $${FUZZTIME:-50000x} -fuzzminimizetime 100x \
-			./internal/symfony/messenger) || exit; \
-	done
+fuzz: ## Run every fuzz test with FUZZTIME inputs (default: 50000x) from FUZZ_SEED (default: 1).
+	hack/fuzz $(FUZZTIME) $(FUZZ_SEED)
 
-# Most of these tests wait for a server or a timeout, so run more of them than there are CPUs.
-INTEGRATION = -tags integration -p 4 -parallel 8 -timeout 30m
-with_api_server = assets=$$(go -C hack/cluster run . binaries --envtest) && KUBEBUILDER_ASSETS="$$assets"
-
-.PHONY: test-integration
-test-integration: ## Run the tests of make test without installing packages.
-	@packages=$$(go list -tags integration ./... | grep -vE '/test/(chart|faults)(/|$$)') && \
-		$(with_api_server) go test $(INTEGRATION) $$packages
+# test-chart and test-faults run the extended tests of their own directories.
+.PHONY: test-extended
+test-extended: ## Run the tests with other servers, faults and large inputs.
+	@files=$$(grep -rlx '//go:build integration && extended' --include '*_test.go' . | grep -vE '^./test/(chart|faults)/') && \
+		tests=$$(sed -nE 's/^func (Test\w+).*/\1/p' $$files | paste -sd '|') && \
+		$(with_api_server) $(GOTESTSUM) $(BOTH_TIERS) -run "^($$tests)\$$" $$(dirname $$files | sort -u)
 
 # The packages that share memory between goroutines. The pruner does so only to cancel a statement.
 # The histories run one writer at a time, so they are left out.
@@ -124,27 +130,26 @@ PRUNER_RACE = TestPrune_FinishesBatchWhenInterrupted TestPrune_CancelsSlowBatchW
 
 .PHONY: test-race
 test-race: ## Run the tests of concurrent code with the race detector.
-	$(with_api_server) CGO_ENABLED=1 go test -race $(INTEGRATION) -skip TestHistory_ $(RACE)
+	$(with_api_server) CGO_ENABLED=1 go test -race $(BOTH_TIERS) -skip TestHistory_ $(RACE)
 	tests=$$(hack/select-tests internal/pruner -- $(PRUNER_RACE)) && \
-		CGO_ENABLED=1 go test -race $(INTEGRATION) -run "$$tests" ./internal/pruner
+		CGO_ENABLED=1 go test -race $(BOTH_TIERS) -run "$$tests" ./internal/pruner
 
-# make test uses fixed seeds. -rapid.seed=0 and PRUNER_EPISODES select random seeds.
 OTHER_PROPERTIES = ./internal/redelivery ./internal/postgres
 PRUNER_MODEL     = -run 'Episodes|KeepsExactlyTheNeededRecords' ./test/prunermodel
 
 .PHONY: test-model
-test-model: ## Run the simulator, the property tests and the pruner model with random seeds.
-	go test -count=1 -run 'Window|Renewal' ./test/simulation -rapid.seed=0 -rapid.checks=2000
-	go test -count=1 $(OTHER_PROPERTIES) -rapid.seed=0
-	PRUNER_EPISODES=50 go test -count=1 $(INTEGRATION) $(PRUNER_MODEL)
+test-model: ## Run the simulator, the property tests and the pruner model with more fixed seeds.
+	go test -count=1 -run 'Window|Renewal' ./test/simulation -rapid.seed=2 -rapid.checks=2000
+	go test -count=1 $(OTHER_PROPERTIES) -rapid.seed=2
+	PRUNER_SEED=100 PRUNER_EPISODES=50 go test -count=1 $(BOTH_TIERS) $(PRUNER_MODEL)
 
 .PHONY: test-faults
 test-faults: ## Run a short version of make faults, and the tests of its brokers.
-	go test -count=1 -tags integration -timeout 30m ./test/faults/...
+	go test -count=1 $(BOTH_TIERS) ./test/faults/...
 
 .PHONY: test-chart
 test-chart: ## Test the Helm chart and the kustomize manifests.
-	$(with_api_server) go test -count=1 $(INTEGRATION) ./test/chart
+	$(with_api_server) go test -count=1 $(BOTH_TIERS) ./test/chart
 
 .PHONY: test-site
 test-site: ## Build the documentation site and check its links.
@@ -190,21 +195,23 @@ SOAK_EPISODES ?= 1000
 # Random histories of an installation per soak, at a few seconds each.
 SOAK_HISTORIES ?= 200
 
+# -rapid.seed=0 selects a random seed, and so does a count without a seed.
 .PHONY: soak
-soak: ## Run the models with many random seeds (SOAK_TOPOLOGIES, SOAK_EPISODES, SOAK_HISTORIES).
+soak: ## Run the models and the fuzz tests with random seeds (SOAK_TOPOLOGIES, SOAK_EPISODES, SOAK_HISTORIES).
 	go test -count=1 -timeout 60m -run 'Window|Renewal' ./test/simulation -rapid.seed=0 -rapid.checks=$(SOAK_TOPOLOGIES)
 	go test -count=1 $(OTHER_PROPERTIES) -rapid.seed=0
-	PRUNER_EPISODES=$(SOAK_EPISODES) go test -count=1 -tags integration -timeout 8h $(PRUNER_MODEL)
+	PRUNER_EPISODES=$(SOAK_EPISODES) go test -count=1 -tags integration,extended -timeout 8h $(PRUNER_MODEL)
 	$(with_api_server) HISTORY_COUNT=$(SOAK_HISTORIES) \
-		go test -count=1 -tags integration -timeout 8h -run TestHistory_RandomLeavesNoTrace ./controllers
+		go test -count=1 -tags integration,extended -timeout 8h -run TestHistory_RandomLeavesNoTrace ./controllers
+	hack/fuzz $(FUZZTIME) $$RANDOM
 
 .PHONY: bench
 bench: ## Run the benchmarks of docs/reference/benchmarks.md.
 	go run ./test/deletion -parts gc -records 2000000
 	go run ./test/deletion -parts burst
 	go run ./test/deletion -parts alone,load -rounds 5
-	go test -tags integration -run '^$$' -bench Renewal -benchtime 4x ./internal/pruner
-	go test -tags integration -run '^$$' -bench Scan -benchtime 7x ./internal/broker/queuescan
+	go test -tags integration,extended -run '^$$' -bench Renewal -benchtime 4x ./internal/pruner
+	go test -tags integration,extended -run '^$$' -bench Scan -benchtime 7x ./internal/broker/queuescan
 	$(with_api_server) go test -tags bench -run '^$$' -bench . -benchtime 1x -timeout 40m -v ./test/scale
 
 ## Develop

@@ -18,7 +18,6 @@ import (
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
-	"github.com/messaginginbox/operator/test/symfony"
 )
 
 func TestPruning_InvalidScheduleDoesNotKeepRunActive(t *testing.T) {
@@ -44,18 +43,6 @@ func TestPruning_ReportsOverdueRun(t *testing.T) {
 	if s.step(t); message(t, s.inbox, v1alpha1.ConditionPruningHealthy) != before {
 		t.Errorf("the message changed over time:\n%s", describe(s.inbox))
 	}
-}
-
-func TestPruning_ReportsLockThatPreventedDeletion(t *testing.T) {
-	t.Parallel()
-	s := newHarness(t, "pruning: {schedule: '* * * * *'}")
-	conn := pgtest.Connect(t, s.target(t))
-	pgtest.Execute(t, conn, symfony.InboxTable, symfony.InboxIndex,
-		"INSERT INTO messenger_inbox VALUES ('orders', '1', now() - interval '40 days')")
-	s.step(t)
-	pgtest.Execute(t, conn, "BEGIN", "SELECT FROM messenger_inbox WHERE consumer = 'orders' FOR UPDATE")
-	s.runJob(t) // ends after a fixed number of attempts on the locked record
-	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonRunIncomplete, "holds the lock")
 }
 
 func TestPruning_FailsOnReportVersionMismatch(t *testing.T) {

@@ -24,16 +24,6 @@ func (s *installation) keepsNeededRecords(w *writer) {
 	s.mustHaveRequiredRecords(fmt.Sprintf("the run of %s (%s)", w.name, w.kind))
 }
 
-// neededRecords returns the ids of the needed records that start with prefix.
-func (s *installation) neededRecords(prefix string) (ids []string) {
-	for id := range s.required {
-		if strings.HasPrefix(id, prefix) {
-			ids = append(ids, id)
-		}
-	}
-	return ids
-}
-
 // settlingDays is how long a history, or a command that repairs it, may show.
 const settlingDays = 10
 

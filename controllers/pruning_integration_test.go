@@ -212,16 +212,22 @@ func TestPruning_InvalidScheduleIsRecheckedSlowly(t *testing.T) {
 	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonInvalidSpec)
 }
 
-func TestPruning_Supports300Transports(t *testing.T) {
+func TestPruning_SupportsTenTransports(t *testing.T) {
 	t.Parallel()
+	mustSupportTransports(t, 10)
+}
+
+// mustSupportTransports asserts that a resource with count transports is Ready, and lists all of them.
+func mustSupportTransports(t *testing.T, count int) {
+	t.Helper()
 	list := "transports:"
-	for i := range 300 {
-		list += fmt.Sprintf("\n  - {name: transport-%d, type: doctrine, outbox: transport-%d}", i, (i+1)%300)
+	for i := range count {
+		list += fmt.Sprintf("\n  - {name: transport-%d, type: doctrine, outbox: transport-%d}", i, (i+1)%count)
 	}
 	s := newHarness(t, list)
 	s.step(t)
 	if !meta.IsStatusConditionTrue(s.inbox.Status.Conditions, v1alpha1.ConditionReady) ||
-		len(s.inbox.Status.Transports) != 300 {
+		len(s.inbox.Status.Transports) != count {
 		t.Errorf("%d transports in the status;\n%s", len(s.inbox.Status.Transports), describe(s.inbox))
 	}
 }

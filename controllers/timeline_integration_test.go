@@ -185,13 +185,6 @@ func (l *timeline) mustHaveRequiredRecords(after string) {
 	}
 }
 
-// commit changes the spec and reconciles.
-func (l *timeline) commit(edit func(*v1alpha1.MessagingInboxSpec)) {
-	l.t.Helper()
-	change(l.t, l.inbox, edit)
-	l.operate()
-}
-
 // operate reconciles, and executes the pruning Job if one is due.
 func (l *timeline) operate() {
 	l.t.Helper()
@@ -264,16 +257,6 @@ func (l *timeline) pass(d time.Duration, warnings ...string) (deleted int64) {
 		deleted += l.deleted
 	}
 	return deleted
-}
-
-// passUntil lets at most limit pass, until the status has exactly the given warnings.
-func (l *timeline) passUntil(limit time.Duration, warnings ...string) {
-	l.t.Helper()
-	for end := l.now.Add(limit); l.now.Before(end) && !slices.Equal(l.warnings(), warnings); {
-		l.work(l.stride)
-		l.operate()
-	}
-	l.mustWarn(warnings...)
 }
 
 // passStatedEnd asserts that the only warning states an end within limit, and lasts exactly until then.

@@ -3,19 +3,14 @@
 package controllers
 
 import (
-	"strings"
 	"testing"
 	"time"
 
-	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/client"
-
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
-// The applications of TestYear_NeedsNoManualStep. A period of three days lets the operator find
+// The applications of the timelines. A period of three days lets the operator find
 // records to delete although a timeline runs it only once a day.
 const (
 	threeDays = "\n  retention: {period: 72h}"
@@ -37,64 +32,28 @@ const (
   retention: {period: 402h, applicationPeriod: 402h}`
 )
 
-// deploy replaces the spec and reconciles.
-func (l *timeline) deploy(spec string) {
-	l.t.Helper()
-	l.commit(func(old *v1alpha1.MessagingInboxSpec) { *old = newInbox(l.t, l.inbox.Namespace, spec).Spec })
+// yearEvent is something that happens to an application with the given spec.
+type yearEvent struct {
+	spec string
+	play func(*timeline)
 }
 
-// TestYear_NeedsNoManualStep plays the events of an ordinary year. Nobody acknowledges a warning.
-// Throughout, Ready is True unless an event says otherwise, Symfony collects garbage, and no required
-// record may be deleted. Each event ends without a warning and with a run that deletes records.
-func TestYear_NeedsNoManualStep(t *testing.T) {
+// playEvents plays each event on a timeline of its own.
+func playEvents(t *testing.T, events map[string]yearEvent) {
+	t.Helper()
+	for name, event := range events {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			event.play(newTimeline(t, event.spec))
+		})
+	}
+}
+
+// TestYear_NeedsNoManualStep, in the second tier, plays the other events of a year.
+func TestYear_RecoversFromLossAndRestore(t *testing.T) {
 	t.Parallel()
-	const (
-		lost    = v1alpha1.ReasonRecordsLost
-		overdue = v1alpha1.ReasonRenewalOverdue
-	)
-	for name, event := range map[string]struct {
-		spec string
-		play func(*timeline)
-	}{
-		"with all defaults, Symfony's garbage collection never finds a record": {allDefaults, func(l *timeline) {
-			l.enqueue("failed", "orders", "declined")
-			l.pass(3*day - 2*time.Hour) // The oldest record is about to be 166h old.
-			l.stride = time.Hour
-			must.Equal(l.t, l.pass(6*time.Hour), 6, "records pruned by hourly runs")
-			l.work(4 * time.Hour) // Four runs are missed.
-			must.Equal(l.t, l.pass(time.Hour), 5, "records pruned by the late run")
-			must.Equal(l.t, l.collected, 0, "records that Symfony deleted")
-			must.Equal(l.t, l.inbox.Status.Retention.PruneAfter.Duration, 162*time.Hour)
-		}},
-		"a long window postpones the default period": {allDefaults, func(l *timeline) {
-			l.symfonyRetention, l.stride = 720*time.Hour, 3*day
-			l.sql("DROP TABLE messenger_messages") // An undeclared table would add a hold.
-			l.deploy(strings.Replace(withNewsletter, "period: 402h, applicationPeriod: 402h", "applicationPeriod: 720h", 1))
-			l.handle("newsletter", "january", l.now, 336*time.Hour)
-			must.Equal(l.t, l.pass(12*day), 0, "records pruned within the window")
-			l.mustPruneWithin(6 * day)
-		}},
-		"staging is truncated": {rabbitMQ, func(l *timeline) {
-			l.destroy("TRUNCATE messenger_inbox")
-			l.operate()
-			l.passStatedEnd(critical(lost), 47*time.Hour)
-			l.mustPruneWithin(3 * day)
-		}},
-		"staging is truncated with its only queue table": {doctrineOnly, func(l *timeline) {
-			l.destroy("TRUNCATE messenger_inbox, messenger_messages")
-			l.events.Events = make(chan string, 100)
-			l.operate()
-			must.Equal(l.t, containsText(drain(l.events), "Warning RecordsLost"), true, "the loss has a Warning event")
-			l.events.Events = nil
-			l.mustWarn()
-			l.mustPruneWithin(5 * day)
-		}},
-		"the table is dropped while the queues are empty": {doctrineOnly, func(l *timeline) {
-			l.destroy("DROP TABLE messenger_inbox")
-			l.operate()
-			l.mustWarn()
-			l.mustPruneWithin(5 * day) // The application writes to the new table.
-		}},
+	const lost = v1alpha1.ReasonRecordsLost
+	playEvents(t, map[string]yearEvent{
 		"a failed message outlasts a loss": {doctrineOnly, func(l *timeline) {
 			l.enqueue("failed", "orders", "declined")
 			l.destroy("TRUNCATE messenger_inbox")
@@ -112,127 +71,5 @@ func TestYear_NeedsNoManualStep(t *testing.T) {
 			l.passStatedEnd(critical(lost), 57*time.Hour)
 			l.mustPruneWithin(3 * day)
 		}},
-		"the retention is raised before the workers roll out": {rabbitMQWithDoctrine, func(l *timeline) {
-			l.enqueue("failed", "orders", "declined")
-			l.deploy("transports: [" + mixedTransports + "]\n  retention: {period: 720h, applicationPeriod: 8760h}")
-			l.passUntil(5*day, v1alpha1.ReasonForeignPurge)
-			if deadline := l.inbox.Status.Renewal.Deadline; deadline.Sub(l.now) > l.symfonyRetention {
-				l.fatalf("the deadline %s ignores the observed retention", deadline)
-			}
-			l.pass(2*day, v1alpha1.ReasonForeignPurge)
-
-			l.symfonyRetention, l.stride = 365*day, 3*day
-			l.passUntil(3 * day)
-			l.mustPruneWithin(24 * day)
-		}},
-		"a transport with a long window is added": {rabbitMQ, func(l *timeline) {
-			l.mustPruneWithin(2 * day)
-			l.deploy(withNewsletter)
-			l.mustWarn()
-			l.symfonyRetention, l.stride = 500*time.Hour, 2*day // leaves records for the operator to delete
-			l.handle("newsletter", "january", l.now, 336*time.Hour)
-			l.mustPruneWithin(16 * day)
-		}},
-		"that commit is reverted a minute later": {rabbitMQ, func(l *timeline) {
-			l.deploy(withNewsletter)
-			l.pass(time.Minute)
-			l.deploy(rabbitMQ)
-			l.mustWarn()
-			l.stride = 4 * day
-			must.Equal(l.t, l.pass(16*day), 0, "records pruned within the reverted retention")
-			l.mustPruneWithin(l.stride)
-		}},
-		"a message crashes its worker for 135 hours": {observedDoctrine, func(l *timeline) {
-			l.enqueue("orders", "orders", "poison")
-			l.sql("UPDATE messenger_messages SET delivered_at = available_at")
-			l.pass(day) // the default maxDowntime
-			l.pass(87*time.Hour, v1alpha1.ReasonBacklog)
-			l.mustPruneWithin(day, v1alpha1.ReasonBacklog)
-			must.Equal(l.t, l.inbox.Status.Warnings[0].Subject, "row 1 of transport orders")
-			l.drainQueues("poison")
-			l.mustPruneWithin(l.stride)
-		}},
-		"runs pause for four hours each night": {rabbitMQWithDoctrine + "\n  pruning: {schedule: '*/15 4-23 * * *'}", func(l *timeline) {
-			l.enqueue("failed", "orders", "declined")
-			for range 8 {
-				l.pass(12 * time.Hour) // until 23:50
-				runs := l.state().PruneJobs.Created
-				l.pass(4 * time.Hour)
-				must.Equal(l.t, l.state().PruneJobs.Created, runs, "runs during the pause")
-				l.pass(8 * time.Hour)
-			}
-			l.mustPruneWithin(l.stride)
-		}},
-		"the status becomes unreadable": {rabbitMQWithDoctrine, func(l *timeline) {
-			l.enqueue("failed", "orders", "declined")
-			l.mustPruneWithin(4 * day)
-			patch := client.RawPatch(types.MergePatchType, []byte(`{"status": {"workingState": "damaged"}}`))
-			must.Succeed(l.t, kube.Status().Patch(l.t.Context(), l.inbox, patch))
-			l.operate()
-			must.Equal(l.t, l.passStatedEnd(v1alpha1.ReasonStatusUnreadable, 57*time.Hour), 0, "records deleted during the hold")
-			l.mustPruneWithin(l.stride)
-		}},
-		"applicationPeriod is lowered below a window that was in force": {withNewsletter, func(l *timeline) {
-			l.stride = 2 * day
-			l.handle("newsletter", "january", l.now, 336*time.Hour)
-			l.pass(8 * day)
-			l.ready = v1alpha1.ReasonTooShort // so the workers keep their retention
-			l.deploy(rabbitMQ)
-			l.pass(2*day, critical(v1alpha1.ReasonPreviousRetention))
-
-			l.ready = v1alpha1.ReasonSucceeded
-			l.deploy("retention: {period: 72h, applicationPeriod: 402h}")
-			l.passStatedEnd(v1alpha1.ReasonPreviousRetention, 403*time.Hour-2*day)
-			l.mustPruneWithin(l.stride)
-		}},
-		"a weekly schedule is corrected after five seconds": {rabbitMQWithDoctrine, func(l *timeline) {
-			l.mustPruneWithin(4 * day)
-			l.ready = v1alpha1.ReasonTooShort
-			l.deploy(rabbitMQWithDoctrine + "\n  pruning: {schedule: '@weekly'}")
-			l.pass(5 * time.Second)
-			l.ready = v1alpha1.ReasonSucceeded
-			l.deploy(rabbitMQWithDoctrine)
-			l.mustWarn()
-			l.mustPruneWithin(l.stride)
-		}},
-		"a message of an undeclared transport waits": {doctrineOnly, func(l *timeline) {
-			l.enqueue("failed", "invoices", "unpaid")
-			l.pass(8 * day)
-			l.mustPruneWithin(l.stride)
-		}},
-		"a migration adds the column metadata": {doctrineOnly, func(l *timeline) {
-			l.enqueue("failed", "orders", "declined")
-			l.sql("ALTER TABLE messenger_inbox ADD metadata jsonb")
-			must.Equal(l.t, l.pass(8*day), 0, "records deleted from a table that may hold other data")
-			l.sql("ALTER TABLE messenger_inbox DROP metadata")
-			l.mustPruneWithin(l.stride)
-		}},
-		"an unreadable message outlasts the deadline": {doctrineOnly, func(l *timeline) {
-			l.enqueue("failed", "orders", "declined")
-			l.sql("INSERT INTO messenger_messages (headers, body, queue_name) VALUES ('[]', 'encrypted', 'failed')")
-			l.pass(9*day, v1alpha1.ReasonUnreadableMessages)
-			must.Contain(l.t, l.inbox.Status.Warnings[0].Subject, "row 2")
-			l.drainQueues("declined")
-			l.mustPruneWithin(4 * day)
-		}},
-		"the operator is down until after the deadline": {doctrineOnly, func(l *timeline) {
-			l.enqueue("failed", "orders", "declined")
-			l.pass(time.Hour)
-			l.work(l.inbox.Status.Renewal.Deadline.Sub(l.now))
-			delete(l.required, "declined") // From now on, Symfony may delete it.
-			l.work(3 * day)
-			l.reconcile()
-			l.mustWarn(critical(overdue))
-			l.operate()
-			l.mustWarn(overdue)
-			l.mustPruneWithin(4*day, overdue)
-			l.drainQueues()
-			l.mustPruneWithin(l.stride)
-		}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			event.play(newTimeline(t, event.spec))
-		})
-	}
+	})
 }

@@ -256,9 +256,3 @@ func TestAuditList_RefusesOtherIDType(t *testing.T) {
 	url := newDatabase(t, symfony.InboxTable, "ALTER TABLE messenger_inbox ALTER message_id TYPE uuid USING NULL")
 	finish(t, command(url, "audit", "--list"), nil).must(t, exitFailure, "is uuid, but must be varchar(190) or text")
 }
-
-func TestAuditList_RefusesStandby(t *testing.T) {
-	t.Parallel()
-	standby := pgtest.Run(t, pgtest.Options{}).RunReplica(t, pgtest.Options{})
-	finish(t, command(standby.URL("postgres"), "audit", "--list"), nil).must(t, exitFailure, "point the URL at the primary")
-}

@@ -101,17 +101,6 @@ func TestPools_DetectChangedPassword(t *testing.T) {
 	})
 }
 
-func TestPools_RecoverFromRestart(t *testing.T) {
-	s := pgtest.Run(t, pgtest.Options{})
-	p := newPools(t, postgres.PoolOptions{})
-	c := connect.Config(t, s.URL("postgres"))
-	mustGet(t, p, "a", c)
-	must.Succeed(t, s.Restart(t.Context()))
-	if facts, err := postgres.ReadFacts(t.Context(), mustGet(t, p, "a", c)); err != nil || facts.User != "postgres" {
-		t.Errorf("the first query after a restart: %+v, %v", facts, err)
-	}
-}
-
 func TestClassify_TerminatedSession(t *testing.T) {
 	url := pgtest.Shared(t).NewDatabase(t)
 	conn := connect.Open(t, url)

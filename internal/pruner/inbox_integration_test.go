@@ -134,22 +134,6 @@ func (i *inbox) pruneWatching(o Options, watch func(*run, Progress)) Report {
 // expire lets the run reach its time limit now. A short MaxDuration would also limit the preflight.
 func expire(r *run) { r.until = time.Now() }
 
-// pruneWhileLocked is like prune, but reaches the time limit after it has waited for a lock several
-// times: often enough to shrink the batch to one record and to consider skipping that record.
-func (i *inbox) pruneWhileLocked(o Options) Report {
-	i.t.Helper()
-	const maxWaits = 10
-	waits := 0
-	return i.pruneWatching(o, func(r *run, p Progress) {
-		if p.Waiting == waitingForLock {
-			waits++
-		}
-		if waits == maxWaits {
-			expire(r)
-		}
-	})
-}
-
 // expect checks the result, reason and row count of a report.
 func (i *inbox) expect(r Report, result, reason string, rows int64) {
 	i.t.Helper()

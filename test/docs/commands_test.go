@@ -84,7 +84,7 @@ func TestCommands_RunAsDocumented(t *testing.T) {
 				isCLI := strings.HasPrefix(c.text, "inbox ")
 				switch {
 				case slices.Contains(setup, c): // TestSetup_RenewsAndExposesMetrics runs it.
-				case isCLI && page == moveGuide: // The tests in move_integration_test.go run it against a database.
+				case isCLI && page == moveGuide: // The tests in move_extended_test.go run it against a database.
 				case isCLI:
 					terminal.run(t, c)
 				case !tests[coveringTest(c)] && !slices.Contains(untested, c.text):

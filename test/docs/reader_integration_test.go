@@ -3,16 +3,9 @@
 package docs
 
 import (
-	"os"
-	"os/exec"
-	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
-
-	"github.com/messaginginbox/operator/test/support/must"
-	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 // A section that no test names would escape the tests that follow these guides section by section.
@@ -20,8 +13,8 @@ func TestReader_FollowsEverySectionWithCode(t *testing.T) {
 	t.Parallel()
 	const runEndToEnd = "You have Kubernetes, but not the operator" // TestCronJob_RunsAsDocumented
 	for page, testFile := range map[string]string{
-		cronGuide: "test/docs/cron_integration_test.go",
-		dbaGuide:  "test/docs/sql_integration_test.go",
+		cronGuide: "test/docs/cron_extended_test.go",
+		dbaGuide:  "test/docs/sql_extended_test.go",
 	} {
 		r := reader{page: page}
 		source := read(t, testFile)
@@ -49,32 +42,8 @@ type reader struct {
 	crontab []string
 }
 
-// newReader returns a reader who has built the CLI, but not installed it.
-func newReader(t *testing.T, page, database string, replacements ...string) *reader {
-	t.Helper()
-	r := &reader{page: page, home: t.TempDir(), app: t.TempDir(), bin: t.TempDir(), database: database}
-	r.replacements = slices.Concat(replacements, []string{
-		"sudo install bin/inbox", "ln -s " + must.Get(exec.LookPath("inbox")).Or(t),
-		"/usr/local/bin", r.bin,
-		"/srv/app", r.app,
-	})
-	r.terminal = newShell(t, r.app)
-	r.terminal.run(t, command{text: "export HOME='" + r.home + "' PATH='" + r.path() + "'"})
-	return r
-}
-
 // path is cron's PATH. Unlike the test's own, it has no CLI until the reader installs it.
 func (r *reader) path() string { return r.bin + ":/usr/bin:/bin" }
-
-// follow saves the files and runs the commands of each section, in order.
-func (r *reader) follow(t *testing.T, headings ...string) {
-	t.Helper()
-	for _, title := range headings {
-		for _, b := range r.blocks(t, title) {
-			r.do(t, b)
-		}
-	}
-}
 
 // block is a fenced code block.
 type block struct{ language, text string }
@@ -88,62 +57,4 @@ func (r *reader) blocks(t *testing.T, title string) []block {
 		blocks = append(blocks, block{groups[1], strings.NewReplacer(r.replacements...).Replace(groups[2])})
 	}
 	return blocks
-}
-
-func (r *reader) do(t *testing.T, b block) {
-	t.Helper()
-	switch b.language {
-	case "sh", "console":
-		for _, c := range commandsIn(t, "\n```"+b.language+"\n"+b.text+"\n```") {
-			// The test binary is the CLI. TestSetup_RenewsAndExposesMetrics runs the build.
-			if c.text != "make build" && !slices.Contains(untested, c.text) {
-				r.terminal.run(t, c)
-			}
-		}
-	case "sql":
-		pgtest.ExecuteAt(t, r.database, b.text)
-	case "crontab":
-		for line := range strings.Lines(b.text) {
-			_, job, isHourly := strings.Cut(line, " * * * * ")
-			must.Equal(t, isHourly, true, line)
-			r.crontab = append(r.crontab, job)
-		}
-	default:
-		r.save(t, b.text)
-	}
-}
-
-// save writes a file whose first line is a comment with its name. An existing file keeps its mode.
-func (r *reader) save(t *testing.T, content string) {
-	t.Helper()
-	comment, _, _ := strings.Cut(content, "\n")
-	name, isNamed := strings.CutPrefix(comment, "# ")
-	if !isNamed {
-		t.Fatalf("%s has a file without a name:\n%s", r.page, content)
-	}
-	path := filepath.Join(r.app, name)
-	if relative, isInHome := strings.CutPrefix(name, "~/"); isInHome {
-		path = filepath.Join(r.home, relative)
-	}
-	must.Succeed(t, os.WriteFile(path, []byte(content+"\n"), 0o644)) // #nosec G306 -- as an editor does
-}
-
-// runFromCron runs a command with cron's shell, directory and environment, and returns its output.
-func (r *reader) runFromCron(t *testing.T, job string, wantCode int) string {
-	t.Helper()
-	sh := exec.CommandContext(t.Context(), "/bin/sh", "-c", job)
-	sh.Dir = r.home
-	sh.Env = []string{"HOME=" + r.home, "PATH=" + r.path()}
-	output, err := sh.CombinedOutput()
-	must.Equal(t, sh.ProcessState.ExitCode(), wantCode, job, err, string(output))
-	return string(output)
-}
-
-// installScript adds an executable shell script to the reader's PATH.
-func (r *reader) installScript(t *testing.T, name, script string) {
-	t.Helper()
-	// A child process writes the file. If this process did, a parallel test's fork could inherit
-	// the open file, and running it would fail with "text file busy".
-	r.terminal.run(t, command{text: "cat >'" + filepath.Join(r.bin, name) + "' <<'END'\n#!/bin/sh\n" + script + "\nEND"})
-	must.Succeed(t, os.Chmod(filepath.Join(r.bin, name), 0o700))
 }

@@ -25,12 +25,14 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func TestPrune_MatchesModelInRandomEpisodes(t *testing.T) {
+// The episodes of these seeds have locks and a trigger, but no crash.
+func TestPrune_MatchesModelWithoutCrashes(t *testing.T) {
 	t.Parallel()
-	seeds := requestedSeeds(t)
-	if seeds == nil {
-		seeds = fixedEpisodeSeeds
-	}
+	playEpisodes(t, 2, 7, 8)
+}
+
+func playEpisodes(t *testing.T, seeds ...uint64) {
+	t.Helper()
 	s := must.Get(newHarness(t.Context(), pgtest.Run(t, pgtest.Options{Settings: map[string]string{"deadlock_timeout": "50ms"}}))).Or(t)
 	failed := 0
 	for _, seed := range seeds {

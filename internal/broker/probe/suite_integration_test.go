@@ -136,19 +136,6 @@ func probeWithinLimits(t testing.TB, target probe.Target) queuestate.Observation
 	return seen
 }
 
-// awaitObservation probes until the counts match. Broker statistics lag, and a new queue has none at first.
-func awaitObservation(t testing.TB, target probe.Target, want queuestate.Observation) {
-	t.Helper()
-	var seen queuestate.Observation
-	var err error
-	wait.Within(retryTimeout, 100*time.Millisecond, func() bool {
-		seen, err = probe.Probe(t.Context(), target)
-		return err == nil && formatObservation(seen) == formatObservation(want)
-	})
-	must.Succeed(t, err)
-	mustObserve(t, seen, want)
-}
-
 func newDatabase(t testing.TB) string {
 	t.Helper()
 	return pgtest.Shared(t).NewDatabase(t)

@@ -7,7 +7,6 @@ import (
 	"os"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/inbox/drill"
@@ -42,12 +41,6 @@ func run(t testing.TB, inbox string, handlers ...string) drill.Report {
 		options.Handlers = append(options.Handlers, connect.Config(t, handler))
 	}
 	return drill.Run(t.Context(), options)
-}
-
-// runWithShortTimeout runs a drill against a server that is expected to stall.
-func runWithShortTimeout(t testing.TB, inbox string) drill.Report {
-	t.Helper()
-	return drill.Run(t.Context(), drill.Options{Contract: contract, Inbox: connect.Config(t, inbox), ResponseTimeout: 2 * time.Second})
 }
 
 // begin starts a drill in the background.

@@ -50,7 +50,7 @@ func StartWith(crds ...string) (*envtest.Environment, *rest.Config, error) {
 	}
 	config, err := environment.Start()
 	if err != nil { // the server may be running, for example if it rejected the CRD
-		err = fmt.Errorf("start the API server from KUBEBUILDER_ASSETS (see make test-integration): %w", err)
+		err = fmt.Errorf("start the API server from KUBEBUILDER_ASSETS (see CONTRIBUTING.md): %w", err)
 		return nil, nil, errors.Join(err, environment.Stop())
 	}
 	config.QPS = -1 // many tests share one client, so disable rate limiting

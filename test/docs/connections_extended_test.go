@@ -1,0 +1,64 @@
+//go:build integration && extended
+
+package docs
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/messaginginbox/operator/test/support/apiserver"
+	"github.com/messaginginbox/operator/test/support/brokers"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/symfony"
+)
+
+// The guides run in order in one namespace, each with its first manifest as inbox.yaml. The API
+// server must accept every manifest, and the commands must create every Secret that a guide names.
+func TestConnectionGuides_RunAsDocumented(t *testing.T) {
+	t.Parallel()
+	cluster, _, err := apiserver.Start()
+	must.Succeed(t, err)
+	must.Cleanup(t, cluster.Stop)
+
+	postgres := pgtest.Run(t, pgtest.Options{})
+	emptyURL := postgres.NewDatabase(t)
+	migratedURL := postgres.NewDatabase(t)
+	pgtest.ExecuteAt(t, migratedURL, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable)
+	redis := brokers.RunRedis(t)
+	must.Succeed(t, brokers.Dial(t, redis.URL()).XGroupCreateMkStream(t.Context(), "failed", "symfony", "0").Err())
+
+	dir := t.TempDir()
+	write := func(name, content string) {
+		must.Succeed(t, os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600))
+	}
+	write("kubeconfig", string(cluster.KubeConfig))
+	write("ca.crt", string(cluster.Config.CAData))
+	write("global-bundle.pem", string(cluster.Config.CAData))
+	terminal := newShell(t, dir)
+	terminal.run(t, command{text: `export KUBECONFIG=kubeconfig KUBECACHEDIR=cache PATH="$KUBEBUILDER_ASSETS:$PATH"`})
+	terminal.run(t, command{text: fmt.Sprintf("FAILED_DSN='%s/failed' QUEUE_DATABASE_URL='%s'", redis.URL(), migratedURL)})
+
+	for _, page := range connectionGuides {
+		manifests := search(t, manifestBlock, page)
+		write("inbox.yaml", manifests[0].text)
+		for _, c := range parseCommands(t, page) {
+			url := migratedURL
+			if strings.Contains(c.text, "inbox migrate") {
+				url = emptyURL
+			}
+			terminal.run(t, command{text: "DATABASE_URL='" + url + "'"})
+			terminal.run(t, c)
+		}
+		for _, m := range manifests {
+			write("inbox.yaml", m.text)
+			terminal.run(t, command{text: "kubectl apply --dry-run=server -f inbox.yaml"})
+		}
+		for _, secret := range search(t, `[sS]ecretRef: \{name: ([\w-]+)`, page) {
+			terminal.run(t, command{text: "kubectl get secret " + secret.text})
+		}
+	}
+}

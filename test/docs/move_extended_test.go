@@ -1,0 +1,203 @@
+//go:build integration && extended
+
+package docs
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/symfony"
+)
+
+const (
+	contractPage = "docs/concepts/contract.md"
+	renewalPage  = "docs/concepts/renewal.md"
+	// completeManifest matches the YAML block of a whole manifest.
+	completeManifest = "(?s)```yaml\n(apiVersion: messaginginbox.*?)```"
+)
+
+var (
+	leaseTime      = regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:]{8}Z`)
+	documentedDate = regexp.MustCompile(`\d{4}-\d\d-\d\d(T[\d:]{8}Z)?`)
+)
+
+// leasedInbox is an application's database, and a terminal in which the CLI uses it. The inbox has 1,000
+// records that are 40 days old. The message of the first waits in the failure queue.
+type leasedInbox struct {
+	url, dir string
+	terminal *shell
+}
+
+func newLeasedInbox(t *testing.T) leasedInbox {
+	t.Helper()
+	server, dir := pgtest.Run(t, pgtest.Options{}), t.TempDir()
+	i := leasedInbox{url: server.NewDatabase(t), dir: dir, terminal: newShell(t, dir)}
+	pgtest.ExecuteAt(t, i.url, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable,
+		`INSERT INTO messenger_inbox SELECT 'async', n::text, now() - interval '40 days' FROM generate_series(1, 1000) n`,
+		`INSERT INTO messenger_messages (queue_name, headers, body) VALUES ('failed', '{"message_id":"1"}', '{}')`)
+	postgresBinaries := filepath.Dir(server.Binary("pg_restore"))
+	i.terminal.run(t, command{text: "export INBOX_DATABASE_URL='" + i.url + `' PATH="$PATH:` + postgresBinaries + `"`})
+	return i
+}
+
+// use saves a manifest as inbox.yaml, with another name in place of orders.
+func (i leasedInbox) use(t *testing.T, manifest, name string) {
+	t.Helper()
+	must.Contain(t, manifest, "name: orders")
+	manifest = strings.Replace(manifest, "name: orders", "name: "+name, 1)
+	must.Succeed(t, os.WriteFile(filepath.Join(i.dir, "inbox.yaml"), []byte(manifest), 0o600))
+}
+
+func (i leasedInbox) prune(t *testing.T) {
+	t.Helper()
+	i.terminal.run(t, command{text: "inbox prune -f inbox.yaml"})
+}
+
+// follow runs documented commands. The dates in their output may differ from the page's.
+func (i leasedInbox) follow(t *testing.T, commands []command) {
+	t.Helper()
+	for _, c := range commands {
+		c.output = documentedDate.ReplaceAllString(c.output, "...")
+		i.terminal.run(t, c)
+	}
+}
+
+// ageLeases moves every time in the lease rows into the past.
+func (i leasedInbox) ageLeases(t *testing.T, age time.Duration) {
+	t.Helper()
+	conn := pgtest.Connect(t, i.url)
+	for _, id := range pgtest.Values[string](t, conn, "SELECT message_id FROM messenger_inbox WHERE consumer = $1", lease.TransportName) {
+		aged := leaseTime.ReplaceAllStringFunc(id, func(text string) string {
+			return must.Get(time.Parse(time.RFC3339, text)).Or(t).Add(-age).Format(time.RFC3339)
+		})
+		must.Get(conn.Exec(t.Context(),
+			"UPDATE messenger_inbox SET message_id = $2, handled_at = handled_at - $3::interval WHERE message_id = $1", id, aged, age)).Or(t)
+	}
+}
+
+func (i leasedInbox) records(t *testing.T) int {
+	t.Helper()
+	return pgtest.ValueAt[int](t, i.url, "SELECT count(*) FROM messenger_inbox WHERE consumer = 'async'")
+}
+
+// moveCommands returns the CLI commands of the guide's two sections that have any.
+func moveCommands(t *testing.T) (rename, trial []command) {
+	t.Helper()
+	commands := slices.DeleteFunc(parseCommands(t, moveGuide), func(c command) bool { return !strings.HasPrefix(c.text, "inbox ") })
+	trialStart := slices.IndexFunc(commands, command.fails)
+	if trialStart < 1 {
+		t.Fatalf("%s must show a rename, and then a check that fails after a trial", moveGuide)
+	}
+	return commands[:trialStart], commands[trialStart:]
+}
+
+func TestMoveGuide_RenamesManifestWithoutRelease(t *testing.T) {
+	t.Parallel()
+	i, manifest := newLeasedInbox(t), search(t, completeManifest, "README.md")[0].text
+	i.use(t, manifest, "orders")
+	i.prune(t)
+
+	i.use(t, manifest, "shop")
+	rename, _ := moveCommands(t)
+	i.follow(t, rename)
+
+	i.ageLeases(t, 24*time.Hour)
+	i.prune(t)
+	must.Equal(t, i.records(t), 1000, "records while the old lease counts")
+	i.ageLeases(t, 2*time.Hour)
+	i.prune(t)
+	must.Equal(t, i.records(t), 1, "records after 26 hours")
+}
+
+func TestMoveGuide_CleansUpAfterTrial(t *testing.T) {
+	t.Parallel()
+	i, manifest := newLeasedInbox(t), search(t, completeManifest, "README.md")[0].text
+	i.use(t, manifest, "trial")
+	i.terminal.run(t, command{"inbox audit", "Table public.messenger_inbox: ...\n...\ninbox: a retry may repeat work"})
+	for _, harmless := range []string{"inbox check -f inbox.yaml", "inbox prune --dry-run -f inbox.yaml"} {
+		i.terminal.run(t, command{text: harmless})
+	}
+	const countRows = "SELECT count(*) FROM messenger_inbox"
+	must.Equal(t, pgtest.ValueAt[int](t, i.url, countRows), 1000, "rows after the commands that leave nothing")
+
+	refused := command{"inbox prune -f inbox.yaml", "...\ninbox: refused: ..."}
+	i.use(t, regexp.MustCompile(`,? +failureTransport: failed`).ReplaceAllString(manifest, ""), "trial")
+	i.terminal.run(t, refused)
+	i.use(t, manifest, "orders")
+	for range 2 { // Cron runs the real manifest while the trial's lease ages.
+		i.terminal.run(t, refused)
+		i.ageLeases(t, 13*time.Hour)
+	}
+
+	_, trial := moveCommands(t)
+	i.follow(t, trial)
+
+	pgtest.ExecuteAt(t, i.url, search(t, "(?s)```sql(.*?)```", moveGuide)[0].text)
+	must.Equal(t, pgtest.ValueAt[int](t, i.url, countRows), 1, "rows without the leases")
+}
+
+func TestContract_LongerPeriodKeepsRecordsUnlessAnotherIsShorter(t *testing.T) {
+	t.Parallel()
+	i := newLeasedInbox(t)
+	pgtest.ExecuteAt(t, i.url, `INSERT INTO messenger_inbox VALUES ('async', 'unseen', now() - interval '29 days')`)
+	pruneAfterHold := func() {
+		i.prune(t)
+		i.ageLeases(t, time.Hour)
+		i.prune(t)
+	}
+
+	i.use(t, search(t, completeManifest, contractPage)[0].text, "orders")
+	pruneAfterHold()
+	must.Equal(t, i.records(t), 2, "records with a period of 30 days")
+
+	i.use(t, search(t, completeManifest, "README.md")[0].text, "second")
+	pruneAfterHold()
+	must.Equal(t, i.records(t), 1, "records after a run with the default period")
+}
+
+func TestContract_OnlyPlainRestoreCollidesOnLease(t *testing.T) {
+	t.Parallel()
+	i := newLeasedInbox(t)
+	i.use(t, search(t, completeManifest, contractPage)[0].text, "orders")
+	i.prune(t)
+	i.terminal.run(t, command{text: `URL="$INBOX_DATABASE_URL"; pg_dump --format=custom --file=backup.dump "$URL"`})
+	pgtest.ExecuteAt(t, i.url, "DELETE FROM messenger_inbox WHERE consumer = 'async'")
+
+	failure := search(t, "fails with `(.*?)`", contractPage)[0].text
+	i.terminal.run(t, command{
+		text:   `! pg_restore --data-only --table=messenger_inbox --dbname="$URL" backup.dump`,
+		output: "... " + failure + " ...\n...(" + lease.TransportName + ", ...\n...",
+	})
+	must.Equal(t, i.records(t), 0, "records after a plain restore")
+
+	i.terminal.run(t, command{text: search(t, "(?s)```sh\n([^`]*pg_restore[^`]*)```", "docs/guides/runbook.md")[0].text})
+	must.Equal(t, i.records(t), 1000, "records after the runbook's command")
+}
+
+func TestRenewalPage_DeclaresAndExcludesCopies(t *testing.T) {
+	t.Parallel()
+	i := newLeasedInbox(t)
+	pgtest.ExecuteAt(t, i.url,
+		`CREATE TABLE messenger_messages_parked AS TABLE messenger_messages`,
+		`UPDATE messenger_messages_parked SET headers = '{"message_id":"2"}'`,
+		`CREATE TABLE messenger_messages_backup (LIKE messenger_messages INCLUDING ALL)`,
+		`INSERT INTO messenger_messages_backup (queue_name, headers, body) VALUES ('failed', '{"message_id":"3"}', '{}')`)
+	lines := []string{search(t, completeManifest, contractPage)[0].text}
+	for _, transport := range search(t, "(?s)```yaml\n(.*?)```", renewalPage) {
+		lines = append(lines, transport.text)
+	}
+
+	i.use(t, strings.Join(lines, "  "), "orders")
+	i.prune(t)
+
+	must.Equal(t, pgtest.ValueAt[string](t, i.url, `SELECT string_agg(message_id, ' ' ORDER BY message_id) FROM messenger_inbox
+		WHERE consumer = 'async' AND handled_at > now() - interval '1 day'`), "1 2", "renewed records")
+}

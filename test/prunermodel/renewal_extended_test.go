@@ -1,0 +1,52 @@
+//go:build integration && extended
+
+package prunermodel
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+)
+
+func TestRenewal_KeepsExactlyTheNeededRecords(t *testing.T) {
+	t.Parallel()
+	server := pgtest.Run(t, pgtest.Options{})
+	seeds := fixedRenewalSeeds
+	if requested := requestedSeeds(t); requested != nil {
+		seeds = requested[:1] // one of these episodes takes as long as many of the pruner's
+	}
+	for _, seed := range seeds {
+		for name, d := range map[string]deployment{"doctrine": onDoctrine, "amqp": onAMQP, "suspended": suspended} {
+			t.Run(fmt.Sprint(name, " seed ", seed), func(t *testing.T) {
+				t.Parallel()
+				explainReplay(t, seed, "fixedRenewalSeeds")
+				verifyRenewal(t, newRenewalModel(t, server, d, seed))
+			})
+		}
+	}
+}
+
+func TestRenewal_ModelDetectsMutations(t *testing.T) {
+	t.Parallel()
+	server := pgtest.Run(t, pgtest.Options{})
+	noRenewal := func(m *renewalModel) { m.options.Renewal = nil }
+	for name, test := range map[string]struct {
+		deployment deployment
+		mutate     func(*renewalModel)
+		deletedBy  string
+	}{
+		"no renewal":            {onDoctrine, noRenewal, "the pruner"},
+		"no renewal, suspended": {suspended, noRenewal, "Symfony's GC"},
+		"no gap rule":           {onAMQP, func(m *renewalModel) { m.forgetGaps = true }, "the pruner"},
+		"missed deadline":       {onDoctrine, func(m *renewalModel) { m.overrun = 7 * day }, "Symfony's GC"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			m := newRenewalModel(t, server, test.deployment, 1)
+			test.mutate(m)
+			must.Fail(t, m.play(), test.deletedBy+" deleted")
+		})
+	}
+}

@@ -1,0 +1,110 @@
+//go:build integration && extended
+
+package symfony
+
+import (
+	"maps"
+	"math/rand/v2"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/messaginginbox/operator/internal/symfony/messenger"
+)
+
+type dotenvInput struct {
+	Given map[string]string `json:"given"`
+	Files []string          `json:"files"`
+}
+
+type dotenvResult struct {
+	Refused   *string
+	Variables map[string]string
+}
+
+// dotenvFiles holds handwritten cases. Random cases are built from dotenvPieces.
+var dotenvFiles = [][]string{
+	{"A=1\nB=$A\nC=${A}x\nexport D='$A'\n"},
+	{"A=1 # comment\nB=a#b\nC=\"a # b\"\nD='a' # b\nE=#x\nF= # x\n"},
+	{"MESSENGER_TRANSPORT_DSN=amqp://guest:guest@localhost:5672/%2f/messages\n"},
+	{"A=\"${G:-x}\"\nB=${M:=y}\nC=$M\n"},
+	{"A=one\nB=b", "A=${A}two\nC=$A", "D=$A$B"},
+	{"G=file\nA=$G", "B=$G"},
+	{"A= 1"}, {"A =1"}, {"export A"}, {"A"}, {"1A=1"}, {"A=a b"}, {"A=\"a"}, {"A='a"}, {"A=${B"}, {"A=${B-x}"},
+	{"A='a''b'\"c\"d\n"}, {"A=\"a\\\"b\\nc\\\\d\\$G\"\n"}, {"A=a\\ b\n"}, {"A=\\$G\\\\$G\n"},
+	{"A=\"x\ny\"\r\nB=1\r\n"}, {"_A=1\n__A=2\n"},
+	{"A=$G}\nB=$}\nC=${}\nD=$:-x\nE=$X:-y\n"}, {"\n\n# c\n   A=1\n"}, {"A=1   \nB='x'   \n"}, {"A=a'b c'd # e\n"},
+	{"A=\\$(x)\nB=\"\\$(x)\"\n"},
+}
+
+var dotenvPieces = []string{
+	"A=", "B=", "export C=", "G=", "_D=", "\n", "\n", "\n", "a", "1", " ", "#", "'", "\"", "$A", "${A}", "${G:-d}",
+	"${M:-d}", "${M:=e}", "$", "{", "}", "\\", "\\\\", "\\n", ":-", "=", "%2f", "é", "\t", "\r\n",
+}
+
+func dotenvInputs() (inputs []dotenvInput) {
+	for _, files := range dotenvFiles {
+		inputs = append(inputs, dotenvInput{Given: map[string]string{"G": "given"}, Files: files})
+	}
+	random := rand.New(rand.NewPCG(14, 13)) // #nosec G404 -- reproducible on purpose
+	for range 10000 {
+		var text strings.Builder
+		text.WriteString("A=")
+		for range 1 + random.IntN(9) {
+			text.WriteString(dotenvPieces[random.IntN(len(dotenvPieces))])
+		}
+		inputs = append(inputs, dotenvInput{Given: map[string]string{"G": "given"}, Files: []string{"A=first\n", text.String()}})
+	}
+	return slices.DeleteFunc(inputs, refersAhead)
+}
+
+func TestDotenv_MatchesSymfony(t *testing.T) {
+	inputs := dotenvInputs()
+	var accepted, different int
+	for i, symfony := range runPHP[dotenvResult](t, "dotenv.php", inputs) {
+		input := inputs[i]
+		variables, err := readDotenv(input)
+		if symfony.Refused == nil {
+			accepted++
+		}
+		if symfony.Refused != nil && strings.Contains(*symfony.Refused, "in the default value") {
+			continue // The default is needed only at expansion, which makes the variable unknown.
+		}
+		if (err == nil) == (symfony.Refused == nil) && (err != nil || maps.Equal(variables, symfony.Variables)) {
+			continue
+		}
+		if different++; different <= 10 {
+			reason := ""
+			if symfony.Refused != nil {
+				reason = *symfony.Refused
+			}
+			t.Errorf("%q: %q, %v\nSymfony: %q %s", input.Files, variables, err, symfony.Variables, reason)
+		}
+	}
+	if different > 0 || accepted < 1000 {
+		t.Errorf("%d of %d differ; Symfony accepted %d", different, len(inputs), accepted)
+	}
+}
+
+var dotenvReference = regexp.MustCompile(`\$\{?(\w+)`)
+
+// refersAhead reports whether a later line may assign a referenced variable. Symfony 5.4 expands each
+// line at once, so test/corpus compares that case with 7.4.
+func refersAhead(input dotenvInput) bool {
+	text := strings.Join(input.Files, "\n")
+	return slices.ContainsFunc(dotenvReference.FindAllStringSubmatchIndex(text, -1), func(match []int) bool {
+		_, later, _ := strings.Cut(text[match[1]:], "\n")
+		return strings.Contains(later, text[match[2]:match[3]]+"=")
+	})
+}
+
+func readDotenv(input dotenvInput) (map[string]string, error) {
+	dotenv := messenger.NewDotenv(input.Given)
+	for _, file := range input.Files {
+		if err := dotenv.Read(messenger.Source{Name: ".env", Content: []byte(file)}); err != nil {
+			return nil, err
+		}
+	}
+	return dotenv.Variables(), nil
+}
