@@ -114,12 +114,9 @@ FUZZ_SEED ?= 1
 fuzz: ## Run every fuzz test with FUZZTIME inputs (default: 50000x) from FUZZ_SEED (default: 1).
 	hack/fuzz $(FUZZTIME) $(FUZZ_SEED)
 
-# test-chart and test-faults run the extended tests of their own directories.
 .PHONY: test-extended
 test-extended: ## Run the tests with other servers, faults and large inputs.
-	@files=$$(grep -rlx '//go:build integration && extended' --include '*_test.go' . | grep -vE '^./test/(chart|faults)/') && \
-		tests=$$(sed -nE 's/^func (Test\w+).*/\1/p' $$files | paste -sd '|') && \
-		$(with_api_server) $(GOTESTSUM) $(BOTH_TIERS) -run "^($$tests)\$$" $$(dirname $$files | sort -u)
+	@selection=$$(hack/select-extended) && $(with_api_server) $(GOTESTSUM) $(BOTH_TIERS) $$selection
 
 # The packages that share memory between goroutines. The pruner does so only to cancel a statement.
 # The histories run one writer at a time, so they are left out.

@@ -19,7 +19,7 @@ func explainReplay(t *testing.T, seed uint64, list string) {
 		if t.Failed() {
 			t.Logf("Replay with: %s=%d go test -count=1 -tags integration,extended -run '%s' ./test/prunermodel",
 				seedVariable, seed, t.Name())
-			t.Logf("To keep this failure as a fixed case, add %d to %s.", seed, list)
+			t.Logf("To keep this failure as a fixed case, add %d to %s, unless it is there.", seed, list)
 		}
 	})
 }
