@@ -83,8 +83,8 @@ func (r *Reconciler) wallTime() time.Time {
 	return r.wallClock()
 }
 
-// connectRecheck is the requeue delay in case the notification of a finished connection attempt
-// is missed. An attempt takes at most five seconds per host.
+// connectRecheck is the requeue delay in case the notification of a finished connection attempt,
+// or of a free slot, is missed. An attempt takes at most five seconds per host.
 const connectRecheck = 30 * time.Second
 
 // timeLimit is the timeout of one reconcile. Applying a plan, the slowest step, has its own timeouts.

@@ -26,7 +26,7 @@ func (p *Pools) Watch(ctx context.Context, interval time.Duration, notify func(o
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
-			p.expireReservations()
+			p.offerExpiredReservations()
 			p.startHealthChecks(ctx)
 		}
 	}

@@ -17,7 +17,7 @@ const (
 	dialsPerServer = 8
 	// dialBypassAfter is how long a server may be unresponsive before dials ignore dialsPerServer.
 	dialBypassAfter = 2 * time.Second
-	// reservationTimeout is how long a slot is reserved for a notified owner, which may never return.
+	// reservationTimeout is how long only the notified owner can take a slot. That owner may never return.
 	reservationTimeout = 5 * time.Second
 )
 
@@ -63,6 +63,13 @@ type reservation struct {
 	expires time.Time
 }
 
+// canPassTo reports whether the reservation has expired, and its slot would let an owner of s proceed.
+func (r reservation) canPassTo(s scope, now time.Time) bool {
+	expired := !now.Before(r.expires)
+	databaseHasRoom := r.database == s.database || s.database.active < s.database.slots
+	return expired && r.server == s.server && databaseHasRoom
+}
+
 func (p *Pools) scopeLocked(c *Config) scope {
 	server := c.server()
 	database := server + "\x00" + c.Database()
@@ -94,12 +101,11 @@ func (p *Pools) deleteUnusedLimitersLocked() {
 // A database has two slots, and a server as many as fit into a quarter of its max_connections.
 //
 // If no slot is free, TryAcquire queues the owner and returns nil. A slot that becomes free is reserved
-// for the owner that has waited longest, and Watch notifies that owner to try again. Callers must also
-// retry on a timer, because an owner that does not return within 5s loses its place in the queue.
+// for the owner that has waited longest, and Watch notifies that owner to try again. After 5s, the slot
+// goes to whichever owner asks first. Callers must also retry on a timer, in case a notification is lost.
 func (p *Pools) TryAcquire(owner string, c *Config) (release func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.expireReservationsLocked()
 	s := p.scopeLocked(c)
 	if !p.acquireOrQueueLocked(owner, s) {
 		return nil
@@ -118,6 +124,9 @@ func (p *Pools) acquireOrQueueLocked(owner string, s scope) bool {
 	if p.reserved[owner].scope == s {
 		delete(p.reserved, owner) // the slot already counts as active
 		return true
+	}
+	if !s.hasFreeSlot() {
+		p.cancelExpiredReservationLocked(s)
 	}
 	request := slotRequest{s, owner}
 	if slices.Contains(p.queue, request) && !s.hasFreeSlot() {
@@ -149,19 +158,32 @@ func (p *Pools) dequeueLocked(owner string) {
 	}
 }
 
-func (p *Pools) expireReservations() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.expireReservationsLocked()
-}
-
-func (p *Pools) expireReservationsLocked() {
+// cancelExpiredReservationLocked frees a slot for an owner of s, if an expired reservation holds one.
+// The slot is not reserved again: if every notified owner were late, none would ever get it.
+func (p *Pools) cancelExpiredReservationLocked(s scope) {
 	now := p.options.Clock()
 	for owner, r := range p.reserved {
-		if !now.Before(r.expires) {
-			p.dequeueLocked(owner)
+		if r.canPassTo(s, now) {
+			delete(p.reserved, owner)
+			r.addActive(-1)
+			return
 		}
 	}
+}
+
+// offerExpiredReservations notifies the oldest queued owner that could take each expired reservation.
+func (p *Pools) offerExpiredReservations() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	now := p.options.Clock()
+	owners := map[string]bool{}
+	for _, r := range p.reserved {
+		canTake := func(waiting slotRequest) bool { return !owners[waiting.owner] && r.canPassTo(waiting.scope, now) }
+		if i := slices.IndexFunc(p.queue, canTake); i >= 0 {
+			owners[p.queue[i].owner] = true
+		}
+	}
+	p.notifyLocked(owners, true)
 }
 
 // wakeQueueLocked reserves the server's free slots for the oldest queued owners, and notifies them.

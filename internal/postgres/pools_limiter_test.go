@@ -81,14 +81,9 @@ func TestTryAcquire_ServesOwnersInOrder(t *testing.T) {
 func TestTryAcquire_PassesOnUnusedReservation(t *testing.T) {
 	other := must.Get(Parse("postgresql://u:p@db/other?sslmode=disable")).Or(t)
 	for name, leave := range map[string]func(slotQueue){
-		"forgotten":                func(q slotQueue) { q.Forget("first") },
-		"dequeued":                 func(q slotQueue) { q.Dequeue("first") },
-		"changed database":         func(q slotQueue) { q.TryAcquire("first", other) },
-		"expired at the next tick": func(slotQueue) { time.Sleep(time.Minute) },
-		"expired at the next request": func(q slotQueue) {
-			time.Sleep(reservationTimeout)
-			q.TryAcquire("newcomer", q.config)
-		},
+		"forgotten":        func(q slotQueue) { q.Forget("first") },
+		"dequeued":         func(q slotQueue) { q.Dequeue("first") },
+		"changed database": func(q slotQueue) { q.TryAcquire("first", other) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -100,4 +95,25 @@ func TestTryAcquire_PassesOnUnusedReservation(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestTryAcquire_OffersExpiredReservationToNextOwner(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q := newSlotQueue(t, time.Minute)
+		time.Sleep(time.Minute)
+		q.mustHaveNotified(t, "second")
+		q.mustAcquire(t, "second")
+		q.mustWait(t, "first")
+	})
+}
+
+// A busy work queue delays every notified owner. The slot must not circulate without being used.
+func TestTryAcquire_ServesLateOwners(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q := newSlotQueue(t, time.Second)
+		for _, owner := range []string{"first", "second"} {
+			time.Sleep(reservationTimeout + 2*time.Second)
+			q.mustAcquire(t, owner)()
+		}
+	})
 }

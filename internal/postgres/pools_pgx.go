@@ -94,6 +94,7 @@ func (h poolHooks) ping(ctx context.Context, conn *pgx.Conn, isNew bool) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	h.target.server.slots = max(slotsPerDatabase, maxConnections/serverShare/int(p.options.MaxConns))
+	p.wakeQueueLocked(h.target.server)
 	return nil
 }
 
