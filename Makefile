@@ -192,7 +192,7 @@ SOAK_EPISODES ?= 1000
 # Random histories of an installation per soak, at a few seconds each.
 SOAK_HISTORIES ?= 200
 
-# -rapid.seed=0 selects a random seed, and so does a count without a seed.
+# -rapid.seed=0 selects a random seed. The other models do so unless PRUNER_SEED or HISTORY_SEED is set.
 .PHONY: soak
 soak: ## Run the models and the fuzz tests with random seeds (SOAK_TOPOLOGIES, SOAK_EPISODES, SOAK_HISTORIES).
 	go test -count=1 -timeout 60m -run 'Window|Renewal' ./test/simulation -rapid.seed=0 -rapid.checks=$(SOAK_TOPOLOGIES)

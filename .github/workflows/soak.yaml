@@ -25,3 +25,10 @@ jobs:
     # The history model uses micromamba to install a prebuilt API server.
     - uses: mamba-org/setup-micromamba@v2
     - run: hack/run-parts dependencies soak
+    - if: failure()
+      uses: actions/upload-artifact@v4
+      with:
+        name: failing-cases
+        path: |
+          **/testdata/rapid
+          **/testdata/fuzz

@@ -40,12 +40,13 @@ func Main(arguments []string, others ...*cobra.Command) int {
 type Invocation struct {
 	// Arguments start with the binary name, as in os.Args.
 	Arguments []string
-	// Env holds the INBOX_ variables. Other variables, such as KUBECONFIG, come from the process.
+	// Env replaces the process's environment for the INBOX_ variables, but not for others, such as KUBECONFIG.
 	Env            runconfig.Env
 	Stdout, Stderr io.Writer
 }
 
-// Run is like Main, but leaves the process-wide wording of errors unchanged.
+// Run executes the command, prints any error and returns the exit code. Unlike Main, it does not call
+// postgres.ShowRowData or tlscert.NameVariables, which affect the whole process.
 func (i Invocation) Run(ctx context.Context, others ...*cobra.Command) int {
 	root := NewCommand(i.Arguments)
 	root.AddCommand(others...)

@@ -12,5 +12,5 @@ func TestPrune_MatchesModelInRandomEpisodes(t *testing.T) {
 	if seeds == nil {
 		seeds = fixedEpisodeSeeds
 	}
-	playEpisodes(t, seeds...)
+	playEpisodes(t, seeds, func(t *testing.T, seed uint64) { explainReplay(t, seed, "fixedEpisodeSeeds") })
 }

@@ -28,10 +28,11 @@ func TestMain(m *testing.M) {
 // The episodes of these seeds have locks and a trigger, but no crash.
 func TestPrune_MatchesModelWithoutCrashes(t *testing.T) {
 	t.Parallel()
-	playEpisodes(t, 2, 7, 8)
+	playEpisodes(t, []uint64{2, 7, 8}, func(*testing.T, uint64) {})
 }
 
-func playEpisodes(t *testing.T, seeds ...uint64) {
+// playEpisodes plays each seed in a subtest, which begins with a call of onStart.
+func playEpisodes(t *testing.T, seeds []uint64, onStart func(t *testing.T, seed uint64)) {
 	t.Helper()
 	s := must.Get(newHarness(t.Context(), pgtest.Run(t, pgtest.Options{Settings: map[string]string{"deadlock_timeout": "50ms"}}))).Or(t)
 	failed := 0
@@ -40,7 +41,7 @@ func playEpisodes(t *testing.T, seeds ...uint64) {
 			break
 		}
 		passed := t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			explainReplay(t, seed, "fixedEpisodeSeeds")
+			onStart(t, seed)
 			began := time.Now()
 			description, violations, err := s.play(t.Context(), seed)
 			if err == nil && len(violations) == 0 {

@@ -37,7 +37,8 @@ type RabbitMQ struct {
 const serverVariable = "TEST_RABBITMQ_SERVER"
 
 // StartRabbitMQ starts a node and waits until it accepts connections. ctx bounds only the startup.
-// Only one node of the machine starts at a time. Tests should prefer SharedRabbitMQ.
+// It first waits, regardless of ctx, until no other test of this user is starting a node.
+// Tests should prefer SharedRabbitMQ.
 func StartRabbitMQ(ctx context.Context) (*RabbitMQ, error) {
 	ports, err := process.FreePorts(ctx, host, 1)
 	if err != nil {
