@@ -9,8 +9,14 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// Completeness is the input from which a scan derives each transport's "complete since": every waiting
-// message that was handled from that time on still has its record. The zero value stores no such time.
+// A scan stores one row of kindComplete for each transport. The row is the evidence for the verdict
+// not-handled, and has two times:
+//
+//   - since: every waiting message that was handled from this time on still has its record.
+//   - deadline: until this time, the row also vouches for messages that are handled after the scan. It
+//     is zero if the scan found no record of the transport, because Symfony's inbox may then be off.
+
+// Completeness is the input from which a scan derives these rows. The zero value stores none.
 type Completeness struct {
 	// Transports are the transports that record every handled message.
 	Transports []string
@@ -24,77 +30,53 @@ type Completeness struct {
 	Oldest func() map[string]time.Time
 }
 
+// deadline returns when the next scan is due, or the zero time if no schedule could renew records before
+// Symfony deletes them.
+func (c Completeness) deadline(state redelivery.ScanState) time.Time {
+	if !c.canRenewInTime() {
+		return time.Time{}
+	}
+	return c.Policy.Deadline(state, c.Collected)
+}
+
+func (c Completeness) canRenewInTime() bool { return c.Policy.Lag > 0 && c.Collected > c.Policy.Lag }
+
+// lifetime returns the age up to which a record is safe without renewal.
+func (c Completeness) lifetime() time.Duration {
+	if !c.canRenewInTime() {
+		return min(c.Collected, c.Pruned)
+	}
+	// A message that this scan has missed must keep its record until a later scan sees it.
+	untilSeen := c.Policy.Hold + c.Policy.Interval
+	return min(c.Collected-untilSeen, c.Pruned)
+}
+
 // completeRows returns the rows of a scan that has read these sources and resulted in this state.
 func (s Set) completeRows(id string, sources []queuestate.Source, state redelivery.ScanState, c Completeness) (rows []row) {
-	var deadline time.Time
-	lifetime := min(c.Collected, c.Pruned)
-	if p := c.Policy; p.Lag > 0 && c.Collected > p.Lag {
-		deadline = p.Deadline(state, c.Collected)
-		// A message that this scan has missed must keep its record until a later scan sees it.
-		lifetime = min(lifetime, c.Collected-p.Hold-p.Interval)
-	}
-	oldest := sync.OnceValue(c.Oldest)
+	oldestRecords := sync.OnceValue(c.Oldest)
 	previousScan := s.storedScan(id).state.LastScan
 	for _, transport := range slices.Compact(slices.Sorted(slices.Values(c.Transports))) {
-		since := s.storedSince(transport)
-		first, found := oldest()[transport]
-		if !found || first.After(s.Now) {
-			first = s.Now
+		next := row{kind: kindComplete, transport: RowName(transport), since: s.storedSince(transport), node: s.FileNode}
+		oldest, hasRecord := oldestRecords()[transport]
+		if hasRecord {
+			next.deadline = c.deadline(state)
 		}
-		// renewed is false for a first scan, a late scan or a new source.
-		renewed := s.renewsAll(id, transport, sources)
+		if !hasRecord || oldest.After(s.Now) {
+			oldest = s.Now
+		}
+
 		// Without a record from before the previous scan, Symfony's inbox may have been off since that scan.
-		inboxWasOn := found && !first.After(previousScan)
-		if !renewed || !inboxWasOn {
-			since = later(since, later(first, s.Now.Add(-lifetime)))
+		inboxWasOn := hasRecord && !oldest.After(previousScan)
+		// This is false for a first scan, a late scan or a new source.
+		continuesPreviousScan := s.vouchesFor(id, transport, sources...)
+		if !inboxWasOn || !continuesPreviousScan {
+			// Only the present records are evidence: those from the oldest one on that cannot have expired.
+			notExpired := s.Now.Add(-c.lifetime())
+			next.since = later(next.since, later(oldest, notExpired))
 		}
-		rows = append(rows, row{kind: kindComplete, transport: RowName(transport), since: since, deadline: deadline, node: s.FileNode})
+		rows = append(rows, next)
 	}
 	return rows
-}
-
-// storedSince returns the latest "complete since" of the transport in any lease, moved past a reported
-// loss, or the present if the table's files have changed since, or a restore has duplicated the scan state.
-// A transport without a row takes the latest time of the others, which may stem from a restore.
-func (s Set) storedSince(transport string) time.Time {
-	var latest row
-	var lost time.Time
-	anyTransport := !s.tracks(transport)
-	for _, r := range s.rows {
-		lost = later(lost, r.lost)
-		if r.since.After(latest.since) && (anyTransport || r.transport == RowName(transport)) {
-			latest = r
-		}
-	}
-	if latest.since.IsZero() {
-		return lost
-	}
-	filesChanged := latest.node != s.FileNode
-	duplicated := !s.storedScan(latest.lease).intact
-	if filesChanged || duplicated {
-		lost = later(lost, s.Now)
-	}
-	return later(latest.since, lost)
-}
-
-func (s Set) tracks(transport string) bool {
-	return slices.ContainsFunc(s.rows, func(r row) bool { return r.kind == kindComplete && r.transport == RowName(transport) })
-}
-
-// renews reports whether a lease scans the source for the transport, and has not missed its deadline.
-func (s Set) renews(id, transport string, source queuestate.Source) bool {
-	return s.Scanned(id, source) && slices.ContainsFunc(s.rowsOf(id, kindComplete),
-		func(r row) bool { return r.transport == RowName(transport) && s.Now.Before(r.deadline) })
-}
-
-// renewsAll reports whether there are sources, and the lease renews each for the transport.
-func (s Set) renewsAll(id, transport string, sources []queuestate.Source) bool {
-	for _, source := range sources {
-		if !s.renews(id, transport, source) {
-			return false
-		}
-	}
-	return len(sources) > 0
 }
 
 // CompleteSince returns the time from which the records of a transport are complete. It returns the
@@ -103,14 +85,66 @@ func (s Set) CompleteSince(transport string) time.Time {
 	switch {
 	case len(s.RowIDs) == 0:
 		return time.Time{}
-	case s.unreadable(), !s.tracks(transport):
+	case s.unreadable(), !s.hasCompleteRow(transport):
 		return s.Now
 	}
 	return s.storedSince(transport)
 }
 
-// Renewed reports whether some lease renews a transport's records for the messages in a source, and has
-// not missed its deadline. It checks the clock, because an operator that is gone records no late scan.
+// storedSince returns the latest "complete since" of the transport in any lease, moved past a reported
+// loss or a restore. A transport without a row takes the latest time of the others, which may stem from
+// a restore.
+func (s Set) storedSince(transport string) time.Time {
+	var since, lost time.Time
+	useOtherTransports := !s.hasCompleteRow(transport)
+	for _, r := range s.rows {
+		lost = later(lost, r.lost)
+		if useOtherTransports || r.transport == RowName(transport) {
+			since = later(since, r.since)
+		}
+	}
+	if s.mayBeRestoredAfter(since) {
+		since = later(since, s.Now)
+	}
+	return later(since, lost)
+}
+
+// mayBeRestoredAfter reports whether the table may have been emptied or restored after the given time.
+//
+// A row shows such an event if the table's files have changed since it was written, or if its scan state
+// exists twice. Every lease counts, because a restore duplicates only the leases that were written after
+// the dump. The first scan after the event moves "complete since" to the present. From then on, the rows
+// that a former writer has left behind are older than that time, and no longer count.
+func (s Set) mayBeRestoredAfter(since time.Time) bool {
+	return slices.ContainsFunc(s.rows, func(r row) bool {
+		isLeftBehind := since.After(later(r.written, r.since))
+		if r.kind != kindComplete || isLeftBehind {
+			return false
+		}
+		filesChanged := r.node != s.FileNode
+		return filesChanged || !s.storedScan(r.lease).intact
+	})
+}
+
+func (s Set) hasCompleteRow(transport string) bool {
+	return slices.ContainsFunc(s.rows, func(r row) bool { return r.kind == kindComplete && r.transport == RowName(transport) })
+}
+
+// Renewed reports whether some lease vouches for the records of a transport's messages in a source: its
+// last scan read the source, and found that the inbox records the transport.
 func (s Set) Renewed(transport string, source queuestate.Source) bool {
-	return slices.ContainsFunc(s.rows, func(r row) bool { return r.kind == kindScan && s.renews(r.lease, transport, source) })
+	return slices.ContainsFunc(s.rows, func(r row) bool { return r.kind == kindScan && s.vouchesFor(r.lease, transport, source) })
+}
+
+// vouchesFor reports whether the lease's last scan read all the sources, and its row for the transport has
+// not reached its deadline. It checks the clock, because an operator that is gone records no late scan.
+// Without a source, it is false.
+func (s Set) vouchesFor(id, transport string, sources ...queuestate.Source) bool {
+	missedSource := slices.ContainsFunc(sources, func(source queuestate.Source) bool { return !s.Scanned(id, source) })
+	if len(sources) == 0 || missedSource {
+		return false
+	}
+	return slices.ContainsFunc(s.rowsOf(id, kindComplete), func(r row) bool {
+		return r.transport == RowName(transport) && s.Now.Before(r.deadline)
+	})
 }

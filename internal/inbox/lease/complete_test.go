@@ -18,6 +18,7 @@ type completeInbox struct {
 	lease   string
 	sources []string
 	oldest  map[string]time.Time
+	written map[string]time.Time // by row id
 }
 
 var installed = time.Date(2030, 1, 10, 0, 0, 0, 0, time.UTC)
@@ -27,7 +28,7 @@ const failedTable = "public.messenger_messages"
 func newCompleteInbox() *completeInbox {
 	i := &completeInbox{
 		Set: Set{Now: installed, FileNode: "1"}, lease: "0123456789", sources: []string{failedTable},
-		oldest: map[string]time.Time{"async": installed.Add(-3 * day)},
+		oldest: map[string]time.Time{"async": installed.Add(-3 * day)}, written: map[string]time.Time{},
 	}
 	i.Completeness = Completeness{
 		Transports: []string{"async"}, Collected: 7 * day, Pruned: 7 * day,
@@ -38,17 +39,20 @@ func newCompleteInbox() *completeInbox {
 }
 
 func (i *completeInbox) store(writes []Write) {
-	ids := slices.Clone(i.RowIDs)
 	for _, w := range writes {
-		ids = append(slices.DeleteFunc(ids, func(id string) bool { return id == w.Replaces }), w.ID)
+		i.RowIDs = slices.DeleteFunc(slices.Clone(i.RowIDs), func(id string) bool { return id == w.Replaces })
+		i.rows = slices.DeleteFunc(i.rows, func(r row) bool { return r.id() == w.Replaces })
+		i.written[w.ID] = i.Now
+		i.Add(w.ID, i.Now)
 	}
-	i.RowIDs, i.rows = nil, nil
-	i.restore(ids)
 }
 
+// restore adds the rows that are missing, as the runbook's command does.
 func (i *completeInbox) restore(ids []string) {
 	for _, id := range ids {
-		i.Add(id, i.Now)
+		if !slices.Contains(i.RowIDs, id) {
+			i.Add(id, i.written[id])
+		}
 	}
 }
 
@@ -121,12 +125,12 @@ func TestCompleteSince_MovesForward(t *testing.T) {
 			i.scanAfter(day)
 			i.scanAfter(day)
 		}, 11 * day, true},
-		"idle transport": {func(i *completeInbox) { i.oldest = nil; i.scanAfter(day) }, 11 * day, true},
+		"idle transport": {func(i *completeInbox) { i.oldest = nil; i.scanAfter(day) }, 11 * day, false},
 		"restored, renamed": {func(i *completeInbox) {
 			i.FileNode, i.lease = "2", "aaaaaaaaaa"
-			i.scanAfter(0)
+			i.scanAfter(time.Hour)
 			i.scanAfter(day)
-		}, 10 * day, true},
+		}, 10*day + time.Hour, true},
 		"restored after a scan": {func(i *completeInbox) {
 			dump := i.truncate()
 			i.scanAfter(day)
@@ -185,6 +189,58 @@ func TestCompleteSince_StartsWhenInboxIsEnabled(t *testing.T) {
 		i.scanAfter(day)
 	}
 	must.Equal(t, i.CompleteSince("async").Sub(installed), enabled, "ten days later")
+}
+
+func TestRenewed_NeedsScanThatFoundRecord(t *testing.T) {
+	t.Parallel()
+	i := newCompleteInbox()
+	source := queuestate.ParseSource(failedTable)
+	i.oldest = map[string]time.Time{}
+	i.scanAfter(0)
+	i.scanAfter(day)
+	must.Equal(t, i.Renewed("async", source), false, "while the inbox is off")
+
+	i.oldest["async"] = i.Now.Add(time.Hour)
+	i.scanAfter(day)
+	must.Equal(t, i.Renewed("async", source), true, "after the first record")
+}
+
+func TestCompleteSince_NoticesRestoreBesideTrial(t *testing.T) {
+	t.Parallel()
+	trial := func(i *completeInbox) {
+		regular := i.lease
+		i.lease = "aaaaaaaaaa"
+		i.scanAfter(time.Hour)
+		i.lease = regular
+	}
+	nothing := func(*completeInbox) {}
+	for name, test := range map[string]struct{ beforeDump, beforeRestore func(*completeInbox) }{
+		"no trial":                    {nothing, nothing},
+		"trial before the dump":       {trial, nothing},
+		"trial after the latest scan": {nothing, trial},
+	} {
+		for _, reversed := range []bool{false, true} { // PostgreSQL returns the rows in any order.
+			i := newCompleteInbox()
+			for range 10 {
+				i.scanAfter(day)
+			}
+			test.beforeDump(i)
+			i.scanAfter(day)
+			dump := slices.Clone(i.RowIDs)
+			i.scanAfter(day)
+			test.beforeRestore(i)
+			i.restore(dump)
+			if reversed {
+				slices.Reverse(i.rows)
+			}
+			must.Equal(t, i.CompleteSince("async"), i.Now, name, "after the restore")
+
+			i.scanAfter(time.Hour)
+			firstScan := i.Now
+			i.scanAfter(day)
+			must.Equal(t, i.CompleteSince("async"), firstScan, name, "a day later")
+		}
+	}
 }
 
 func TestCompleteRows_FitTheColumn(t *testing.T) {

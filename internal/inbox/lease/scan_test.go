@@ -94,7 +94,8 @@ func TestEvaluate_IgnoresOnlyCutoffOfSupersededLease(t *testing.T) {
 	}{
 		"same table":              {lease(other, messages), ours, true},
 		"restored twice":          {slices.Concat(lease(other, messages), lease(other, "public.failed")), ours, true},
-		"unreadable, same queues": {unreadable(other, "queues"), ours, true},
+		"unreadable, same tables": {unreadable(other, "queues"), onlyTables, true},
+		"unreadable, same scope":  {unreadable(other, "queues"), ours, false}, // Its stream is on another server.
 		"unreadable, more queues": {unreadable(other, "more queues"), ours, false},
 		"another table":           {lease(other, messages, "public.outbox"), ours, false},
 		"another table in a dump": {slices.Concat(lease(other, messages), lease(other, "public.outbox")), ours, false},

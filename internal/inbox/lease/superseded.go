@@ -14,7 +14,7 @@ func (s Set) superseded(claim row, ownID string) bool {
 	}
 	theirs := s.storedScan(claim.lease)
 	ours := s.storedScan(ownID)
-	knownFromTheirScan := theirs.listsAllQueues(claim.scope, ours.scope)
+	knownFromTheirScan := theirs.listsAllQueues(claim.scope)
 	knownFromOurScan := ours.coversScopeLocally(claim.scope)
 	return (knownFromTheirScan || knownFromOurScan) && ours.readAllSourcesOf(theirs)
 }
@@ -32,17 +32,15 @@ func (s Set) claimsQueues(id string) bool {
 
 // listsAllQueues reports whether this scan state names every queue of its lease's claim. Its sources are
 // the queue tables and streams that the scan read.
-func (stored storedScan) listsAllQueues(claimScope, ourScope string) bool {
+func (stored storedScan) listsAllQueues(claimScope string) bool {
 	// A spec that changed after its last scan may have queues that no scan has listed.
 	scannedForClaim := slices.ContainsFunc(stored.rows, func(r row) bool { return r.scope == claimScope })
 	if !scannedForClaim || len(stored.sources) == 0 {
 		return false
 	}
 	// A scan that could not read a queue omits that queue from its sources, and is marked as unreadable.
-	// If we declare the same queues, our own scan reads that queue or holds our cutoff.
-	mayOmitQueue := stored.state.LastScanUnreadable()
-	sameDeclaredQueues := stored.scope == ourScope
-	return !mayOmitQueue || sameDeclaredQueues
+	// An equal scope is no substitute: it names Secrets, which can lead to other servers.
+	return !stored.state.LastScanUnreadable()
 }
 
 // coversScopeLocally reports whether this scan read every queue of a scope, and all of them are tables of the
