@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -16,55 +17,71 @@ type installation struct {
 	*timeline
 	// active is the writer that is meant to prune.
 	active *writer
-	// paused are suspended writers and dry runs that were left in place.
+	// paused are suspended writers that were left in place.
 	paused []*writer
-	// failures says whether a message fails each day.
+	// lastRuns holds the time of the last run under each kind and name, even of uninstalled writers.
+	lastRuns map[string]time.Time
+	// directory holds the writers' manifests, and auditManifest is a correct one that no writer uses.
+	directory, auditManifest string
+
+	// server holds the application's failure queue, and otherServer that of a neighbor. Both are nil if
+	// the failure queue is a table.
+	server, otherServer *redisServer
+	// failures says whether messages fail each day.
 	failures bool
-	// directory holds the writers' manifests.
-	directory string
+	// waiting are the messages in the failure queues, and failedIDs the ids of all that ever failed.
+	waiting   []*failedMessage
+	failedIDs []string
+}
+
+// setup is the state of an application before its history begins.
+type setup struct {
+	// first is the kind of the first writer.
+	first writerKind
+	// redis puts the failure queue into Redis instead of a table.
+	redis bool
+	// inboxOff means that the table exists, but Symfony writes no record until the action enableInbox.
+	inboxOff bool
 }
 
 // newInstallation returns an application that has run for a week, and a writer that has not run yet.
-func newInstallation(t *testing.T, kind writerKind) *installation {
+func newInstallation(t *testing.T, start setup) *installation {
 	t.Helper()
-	site := &installation{timeline: newUnmanagedTimeline(t, allDefaults), failures: true, directory: t.TempDir()}
+	site := &installation{
+		timeline: newUnmanagedTimeline(t, allDefaults), lastRuns: map[string]time.Time{}, failures: true, directory: t.TempDir(),
+	}
 	must.Succeed(t, kube.Delete(t.Context(), site.inbox)) // Each writer brings its own resource.
-	site.enqueue("failed", "orders", failedPrefix+"never-retried")
+	if start.redis {
+		site.server = site.newRedisServer()
+		site.otherServer = site.newRedisServer()
+	}
+	if start.inboxOff {
+		site.inboxOff = true
+		site.destroy("TRUNCATE messenger_inbox")
+	}
+	site.auditManifest = site.install(byCron, "audit", settings{}).file
+	site.failAfterCommit(site.server, neverRetried)
 	site.work(4 * day)
-	site.active = site.install(kind, site.unusedName(), settings{})
+	site.active = site.install(start.first, site.unusedName(), settings{})
 	return site
 }
 
-const (
-	// failedPrefix starts the id of every failed message.
-	failedPrefix = "failed-"
-	// retryAfter is how long a failed message waits. It exceeds the period, so its record must be renewed.
-	retryAfter = 5 * day
-)
-
-// passDays lets the application work, and runs every writer once a day.
+// passDays lets the application work, and runs every writer once a day. An hour before the runs, two
+// messages fail and somebody asks for the verdicts.
 func (s *installation) passDays(days int) {
 	s.t.Helper()
 	for range days {
-		s.work(day)
+		s.work(day - time.Hour)
+		s.retryDueMessages()
 		if s.failures {
-			s.retry(failedPrefix + s.now.Add(-retryAfter).Format(time.DateOnly))
-			s.enqueue("failed", "orders", failedPrefix+s.now.Format(time.DateOnly))
+			s.failAfterCommit(s.server, retryAfter)
+			s.fail(s.server, retryAfter)
 		}
+		s.invitesNoSecondHandling()
+		s.work(time.Hour)
 		for _, w := range s.writers() {
 			s.run(w)
 		}
-	}
-}
-
-// retry takes a message from the failure queue, if it waits there. It can then be redelivered for the
-// default maxDowntime.
-func (s *installation) retry(id string) {
-	s.t.Helper()
-	const remove = "DELETE FROM messenger_messages WHERE strpos(body, $1) > 0"
-	if _, waits := s.required[id]; waits {
-		must.Equal(s.t, must.Get(s.conn.Exec(s.t.Context(), remove, id)).Or(s.t).RowsAffected(), 1, "retried messages")
-		s.required[id] = s.now.Add(day)
 	}
 }
 
@@ -117,16 +134,8 @@ var (
 		s.paused = append(s.paused, s.active)
 		s.active = s.install(s.active.kind, s.unusedName(), settings{})
 	}}
-	addDryRun = action{"add a resource with dryRun", func(s *installation) {
-		s.paused = append(s.paused, s.install(byOperator, s.unusedName(), settings{dryRun: true}))
-	}}
 	suspendAndResume = action{"suspend for two days", func(s *installation) {
 		s.configure(s.active, settings{suspend: true})
-		s.passDays(2)
-		s.configure(s.active, settings{})
-	}}
-	dryRunAndResume = action{"set dryRun for two days", func(s *installation) {
-		s.configure(s.active, settings{dryRun: true})
 		s.passDays(2)
 		s.configure(s.active, settings{})
 	}}
@@ -148,5 +157,50 @@ var (
 			s.uninstall(w)
 		}
 		s.paused = nil
+	}}
+	enableInbox = action{"enable Symfony's inbox", func(s *installation) { s.inboxOff = false }}
+	// The runs before and after the dump let the leases show the restore. Without them, the loss is a
+	// documented blind spot: a DELETE leaves no trace in the table.
+	dumpAndRestore = action{"dump, delete the records a day later, and restore", func(s *installation) {
+		s.passDays(1)
+		s.sql("CREATE TEMPORARY TABLE dump AS TABLE messenger_inbox")
+		s.passDays(1)
+		s.destroy("DELETE FROM messenger_inbox WHERE consumer = 'orders'",
+			"INSERT INTO messenger_inbox TABLE dump ON CONFLICT DO NOTHING", // as in the runbook
+			"DROP TABLE dump")
+		s.invitesNoSecondHandling()
+	}}
+	// The neighbor's manifest equals ours, but its Secret names the other server. Its message is retried
+	// before Symfony's garbage collection is due, so only our runs could delete the record.
+	neighborStops = action{"a neighbor stops before its first message fails", func(s *installation) {
+		must.Succeed(s.t, s.otherServer.client.Del(s.t.Context(), failedStream).Err())
+		neighbor := s.install(s.active.kind, "neighbor", settings{})
+		neighbor.server = s.otherServer
+		s.run(neighbor)
+		s.uninstall(neighbor)
+		s.passDays(1)
+		s.failAfterCommit(s.otherServer, retryAfter)
+		s.passDays(6)
+	}}
+)
+
+// The actions that can follow a history. Each ends when its warnings, if any, are due.
+var (
+	addRabbitMQ = action{"add a RabbitMQ transport", func(s *installation) {
+		s.configure(s.active, settings{rabbitMQ: true})
+		s.run(s.active)
+	}}
+	shortenSymfonyRetention = action{"lower Symfony's retention to 72h", func(s *installation) {
+		// No writer is told of the change, so Symfony could delete the records of waiting messages.
+		s.failures = false
+		s.discardWaitingMessages()
+		s.symfonyRetention = 3 * day
+		s.passDays(1)
+		// An early deletion shows only if the oldest record is gone before it reaches the period.
+		s.work(6 * time.Hour)
+		s.run(s.active)
+		if s.active.kind == byOperator && warningReasons(s.active.resource.Status.Warnings) != v1alpha1.ReasonForeignPurge {
+			s.t.Errorf("the resource does not warn of ForeignPurge alone:\n%s", s.messages())
+		}
 	}}
 )

@@ -13,7 +13,7 @@ import (
 )
 
 // fixedHistorySeeds are the seeds of make test-all. Add the seed of every failure that a random run finds.
-var fixedHistorySeeds = []uint64{1, 2, 3, 4, 772151628756}
+var fixedHistorySeeds = []uint64{1, 2, 3, 4, 5, 6}
 
 // If either of these environment variables is set, consecutive seeds replace the fixed seeds.
 const (
@@ -24,19 +24,30 @@ const (
 func TestHistory_ScriptedLeavesNoTrace(t *testing.T) {
 	t.Parallel()
 	for name, h := range map[string]history{
-		"cron returns after eight days": {first: byCron, actions: []action{waitDays(1), move, waitDays(8), move}},
+		"cron returns after eight days": {setup: setup{first: byCron}, actions: []action{waitDays(1), move, waitDays(8), move}},
 		"a transport is added after a trial": {
-			first: byOperator, actions: []action{trial}, later: addRabbitMQ,
+			setup: setup{first: byOperator}, actions: []action{trial}, later: addRabbitMQ,
 		},
 		"Symfony deletes early after a rename": {
-			first: byOperator, actions: []action{waitDays(1), rename}, later: shortenSymfonyRetention,
+			setup: setup{first: byOperator}, actions: []action{waitDays(1), rename}, later: shortenSymfonyRetention,
 		},
-		"the old resource stays suspended": {first: byOperator, actions: []action{waitDays(2), suspendAndReplace}},
-		"a dry run stays beside cron":      {first: byCron, actions: []action{waitDays(2), addDryRun}},
-		"a trial has no failure transport": {first: byCron, actions: []action{unboundedTrial}},
-		"cron has a typo":                  {first: byCron, actions: []action{waitDays(2), typoAndRevert}},
-		"a resource has a typo":            {first: byOperator, actions: []action{waitDays(2), typoAndRevert}},
-		"cron has a typo in its first run": {first: byCron, actions: []action{typoAndRevert}},
+		"the old resource stays suspended": {setup: setup{first: byOperator}, actions: []action{waitDays(2), suspendAndReplace}},
+		"a trial has no failure transport": {setup: setup{first: byCron}, actions: []action{unboundedTrial}},
+		"cron has a typo":                  {setup: setup{first: byCron}, actions: []action{waitDays(2), typoAndRevert}},
+		"a resource has a typo":            {setup: setup{first: byOperator}, actions: []action{waitDays(2), typoAndRevert}},
+		"cron has a typo in its first run": {setup: setup{first: byCron}, actions: []action{typoAndRevert}},
+		"the inbox is enabled after the first runs": {
+			setup: setup{first: byOperator, inboxOff: true}, actions: []action{waitDays(2), enableInbox},
+		},
+		"the inbox is enabled after a trial": {
+			setup: setup{first: byCron, inboxOff: true}, actions: []action{trial, waitDays(1), enableInbox},
+		},
+		"a dump is restored after a trial": {
+			setup: setup{first: byCron}, actions: []action{waitDays(1), trial, dumpAndRestore},
+		},
+		"a neighbor on another Redis server stops": {
+			setup: setup{first: byCron, redis: true}, actions: []action{waitDays(3), neighborStops},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -66,11 +77,25 @@ func TestHistory_RandomLeavesNoTrace(t *testing.T) {
 // that two pauses cannot add up to a missed deadline.
 func randomHistory(seed uint64) history {
 	random := rand.New(rand.NewPCG(seed, 0))
-	h := history{first: oneOf(random, byCron, byOperator)}
-	for range 2 + random.IntN(4) {
-		next := oneOf(random, trial, unboundedTrial, rename, move, suspendAndReplace, addDryRun,
-			suspendAndResume, dryRunAndResume, typoAndRevert, deleteAndReinstall, deletePaused)
-		h.actions = append(h.actions, next, waitDays(oneOf(random, 1, 1, 2, 3, 8)))
+	h := history{setup: setup{
+		first:    oneOf(random, byCron, byOperator),
+		redis:    oneOf(random, false, false, true),
+		inboxOff: oneOf(random, false, false, true),
+	}}
+	choices := []action{
+		trial, unboundedTrial, rename, move, suspendAndReplace, suspendAndResume, typoAndRevert,
+		deleteAndReinstall, deletePaused, dumpAndRestore,
+	}
+	if h.redis {
+		choices = append(choices, neighborStops, neighborStops)
+	}
+	count := 2 + random.IntN(4)
+	enableAfter := random.IntN(count)
+	for i := range count {
+		h.actions = append(h.actions, oneOf(random, choices...), waitDays(oneOf(random, 1, 1, 2, 3, 8)))
+		if h.inboxOff && i == enableAfter {
+			h.actions = append(h.actions, enableInbox)
+		}
 	}
 	h.later = oneOf(random, action{}, addRabbitMQ, shortenSymfonyRetention)
 	return h

@@ -9,8 +9,8 @@ import (
 
 // history is what people do to an installation before they leave it alone.
 type history struct {
-	// first is the kind of the first writer. It has not run yet when the first action begins.
-	first   writerKind
+	// setup is the state in which the first action begins.
+	setup
 	actions []action
 	// later happens once the history should have left no trace. It may be zero.
 	later action
@@ -18,6 +18,12 @@ type history struct {
 
 func (h history) String() string {
 	steps := []string{"install " + string(h.first)}
+	if h.redis {
+		steps[0] += " with Redis"
+	}
+	if h.inboxOff {
+		steps[0] += " before Symfony's inbox"
+	}
 	for _, a := range h.actions {
 		steps = append(steps, a.name)
 	}
@@ -27,25 +33,23 @@ func (h history) String() string {
 	return strings.Join(steps, "; ")
 }
 
-// verify plays the history and checks the invariants. The first invariant, keepsNeededRecords, is
-// checked at every run of a writer.
+// verify plays the history and checks the invariants. The first three are checked every day.
 func (h history) verify(t *testing.T) {
 	t.Helper()
 	t.Log("History:", h)
-	site := newInstallation(t, h.first)
+	site := newInstallation(t, h.setup)
 	for _, a := range h.actions {
 		a.play(site)
 	}
 	site.leavesNoTrace(h.later)
-	site.checkNoticesStop()
 }
 
 func TestHistory_RenameLeavesNoTrace(t *testing.T) {
 	t.Parallel()
-	history{first: byCron, actions: []action{waitDays(2), rename}}.verify(t)
+	history{setup: setup{first: byCron}, actions: []action{waitDays(2), rename}}.verify(t)
 }
 
 func TestHistory_MoveToCronLeavesNoTrace(t *testing.T) {
 	t.Parallel()
-	history{first: byOperator, actions: []action{waitDays(2), move}}.verify(t)
+	history{setup: setup{first: byOperator}, actions: []action{waitDays(2), move}}.verify(t)
 }

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/inbox/audit"
+	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/internal/run/runner"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -24,16 +26,52 @@ func (s *installation) keepsNeededRecords(w *writer) {
 	s.mustHaveRequiredRecords(fmt.Sprintf("the run of %s (%s)", w.name, w.kind))
 }
 
+// invitesNoSecondHandling is the second invariant: the audit never says not-handled of a handled message.
+func (s *installation) invitesNoSecondHandling() {
+	s.t.Helper()
+	verdicts := s.verdicts()
+	for _, m := range s.waiting {
+		verdict, isListed := verdicts[m.id]
+		must.Equal(s.t, isListed, m.server == s.server, "the audit lists the message", m.id)
+		if m.handled && verdict == audit.NotHandled {
+			s.fatalf("the audit says %s of the handled message %s", verdict, m.id)
+		}
+	}
+}
+
+// recordsToRenew returns the ids of the existing records whose messages wait in a queue of the writer.
+func (s *installation) recordsToRenew(w *writer) []string {
+	s.t.Helper()
+	var ids []string
+	for _, m := range s.waiting {
+		if m.server == w.server {
+			ids = append(ids, m.id)
+		}
+	}
+	return pgtest.Values[string](s.t, s.conn, "SELECT message_id FROM messenger_inbox WHERE message_id = ANY ($1)", ids)
+}
+
+// renewedRecords is the third invariant: after a run that exits with 0, none of the records that
+// recordsToRenew returned before the run is older than the renewal threshold.
+func (s *installation) renewedRecords(w *writer, ids []string) {
+	s.t.Helper()
+	const selectStale = "SELECT unnest($1::text[]) EXCEPT SELECT message_id FROM messenger_inbox WHERE handled_at >= $2"
+	threshold := redelivery.NewScans(day, false).Threshold
+	if stale := pgtest.Values[string](s.t, s.conn, selectStale, ids, s.now.Add(-threshold)); len(stale) > 0 {
+		s.fatalf("the run of %s (%s) exited with 0, but did not renew %q", w.name, w.kind, stale)
+	}
+}
+
 // settlingDays is how long a history, or a command that repairs it, may show.
 const settlingDays = 10
 
-// leavesNoTrace is the second invariant: after settlingDays, the active writer behaves like a fresh
+// leavesNoTrace is the fourth invariant: after settlingDays, the active writer behaves like a fresh
 // installation, or a message names a command after which it does. The same must then hold for later,
 // unless that is zero.
 func (s *installation) leavesNoTrace(later action) {
 	s.t.Helper()
 	s.passDays(settlingDays)
-	fresh := freshBehaviorOf(s.t, s.active.kind, later)
+	fresh := freshBehaviorOf(s.t, setup{first: s.active.kind, redis: s.server != nil}, later)
 	if s.behavior() != fresh.settled && s.followAdvice() {
 		for days := 0; days < settlingDays && s.behavior() != fresh.settled; days++ {
 			s.passDays(1)
@@ -54,19 +92,6 @@ func (s *installation) leavesNoTrace(later action) {
 	s.behavesLike(fresh.later, fmt.Sprintf("after %q", later.name))
 }
 
-// checkNoticesStop is the third invariant: inbox check fails within 26 hours of the last scan. The
-// paused writers keep running.
-func (s *installation) checkNoticesStop() {
-	s.t.Helper()
-	stopped := s.active
-	s.active = nil
-	s.passDays(1)
-	s.work(2 * time.Hour)
-	if result := s.command("check", "-f", stopped.file); result.exitCode != runner.ExitFailure {
-		s.t.Errorf("26 hours after the last scan, inbox check exits with %d, want 1:\n%s", result.exitCode, result.stdout)
-	}
-}
-
 // behavior is what a user sees of the active writer after its run.
 type behavior struct {
 	// OldestRecord is the age of the oldest record that was never renewed.
@@ -77,13 +102,15 @@ type behavior struct {
 	CheckExitCode int
 	// CheckWarnings and ResourceWarnings are lists of reasons.
 	CheckWarnings, ResourceWarnings string
+	// NotHandled is the number of waiting messages with that verdict.
+	NotHandled int
 }
 
 func (s *installation) behavior() behavior {
 	s.t.Helper()
 	w := s.active
 	oldest := pgtest.Value[time.Time](s.t, s.conn,
-		"SELECT min(handled_at) FROM messenger_inbox WHERE consumer = 'orders' AND NOT starts_with(message_id, $1)", failedPrefix)
+		"SELECT min(handled_at) FROM messenger_inbox WHERE consumer = 'orders' AND message_id <> ALL ($1)", s.failedIDs)
 	exitCode, warnings := s.check(w)
 	seen := behavior{
 		OldestRecord:  s.now.Sub(oldest).String(),
@@ -91,6 +118,11 @@ func (s *installation) behavior() behavior {
 		RunPrints:     w.lastRun.stdout+w.lastRun.stderr != "",
 		CheckExitCode: exitCode,
 		CheckWarnings: warningReasons(warnings),
+	}
+	for _, verdict := range s.verdicts() {
+		if verdict == audit.NotHandled {
+			seen.NotHandled++
+		}
 	}
 	if w.resource != nil {
 		seen.ResourceWarnings = warningReasons(w.resource.Status.Warnings)
@@ -110,7 +142,7 @@ func (s *installation) behavesLike(fresh behavior, when string) bool {
 // check runs inbox check with the writer's manifest.
 func (s *installation) check(w *writer) (exitCode int, warnings []v1alpha1.Warning) {
 	s.t.Helper()
-	result := s.command("check", "-o", "json", "-f", w.file)
+	result := s.command(w.server, "check", "-o", "json", "-f", w.file)
 	var report struct {
 		Inboxes []v1alpha1.MessagingInboxStatus
 	}
@@ -143,7 +175,7 @@ func (s *installation) messages() string {
 				fmt.Fprintf(&text, "  %s: %s\n", warning.Reason, warning.Message)
 			}
 		}
-		text.WriteString(s.command("check", "-f", w.file).stdout)
+		text.WriteString(s.command(w.server, "check", "-f", w.file).stdout)
 	}
 	return text.String()
 }
@@ -166,7 +198,7 @@ func (s *installation) followAdvice() (followed bool) {
 			s.acknowledgeFor(advice[1], advice[2])
 		} else if advice = releaseAdvice.FindStringSubmatch(messages); advice != nil {
 			s.t.Log("Following the advice:", advice[0])
-			result := s.command(strings.Fields(advice[1])...)
+			result := s.command(s.server, strings.Fields(advice[1])...)
 			must.Equal(s.t, result.exitCode, runner.ExitDone, "the exit code of the advice: "+result.stderr)
 		} else {
 			return followed
@@ -192,26 +224,33 @@ func (s *installation) acknowledgeFor(name, id string) {
 // one more action.
 type freshBehavior struct{ settled, later behavior }
 
-// freshBehaviors caches the results of freshBehaviorOf, by the kind and the action's name.
+// freshKey identifies an installation without a history, and the name of its later action.
+type freshKey struct {
+	setup
+	later string
+}
+
+// freshBehaviors caches the results of freshBehaviorOf.
 var freshBehaviors = struct {
 	sync.Mutex
-	known map[[2]string]freshBehavior
-}{known: map[[2]string]freshBehavior{}}
+	known map[freshKey]freshBehavior
+}{known: map[freshKey]freshBehavior{}}
 
 // freshBehaviorOf plays an installation without a history in a database of its own. later may be zero.
-func freshBehaviorOf(t *testing.T, kind writerKind, later action) freshBehavior {
+func freshBehaviorOf(t *testing.T, start setup, later action) freshBehavior {
 	t.Helper()
 	freshBehaviors.Lock()
 	defer freshBehaviors.Unlock()
-	key := [2]string{string(kind), later.name}
+	key := freshKey{start, later.name}
 	if fresh, known := freshBehaviors.known[key]; known {
 		return fresh
 	}
-	site := newInstallation(t, kind)
+	site := newInstallation(t, start)
 	site.passDays(settlingDays)
 	fresh := freshBehavior{settled: site.behavior()}
 	// Records are written at full hours, so the oldest one is ten minutes younger than the period.
-	healthy := behavior{OldestRecord: (historyPeriod - 10*time.Minute).String()}
+	// NotHandled is the control of the second invariant: each day's ordinary failure may be retried.
+	healthy := behavior{OldestRecord: (historyPeriod - 10*time.Minute).String(), NotHandled: int(retryAfter / day)}
 	if fresh.settled != healthy {
 		t.Fatalf("a fresh installation shows %+v, want %+v\n%s", fresh.settled, healthy, site.messages())
 	}

@@ -42,6 +42,9 @@ type writer struct {
 	kind writerKind
 	name string
 	file string
+	// settings are those of the file, and server holds the failure queue that it declares.
+	settings settings
+	server   *redisServer
 	// resource is nil for cron.
 	resource *v1alpha1.MessagingInbox
 	// lastRun is the result of the last inbox prune or Job. A Job has no output.
@@ -49,14 +52,19 @@ type writer struct {
 }
 
 // settings are the deviations from the correct manifest.
-type settings struct{ suspend, dryRun, typo, noFailureTransport, rabbitMQ bool }
+type settings struct{ suspend, typo, noFailureTransport, rabbitMQ bool }
 
 // historyPeriod is the retention period of every writer. It lies between Symfony's default retention
 // and the one of shortenSymfonyRetention.
 const historyPeriod = 4 * day
 
-func (c settings) manifest(namespace, name string) string {
-	transports := "{name: orders, type: doctrine, failureTransport: failed}, " + failureQueue
+func (w *writer) manifest(namespace string) string {
+	c := w.settings
+	failed := failureQueue
+	if w.server != nil {
+		failed = "{name: failed, type: redis, inbox: false, observe: {secretRef: {name: redis}, queue: " + failedStream + "}}"
+	}
+	transports := "{name: orders, type: doctrine, failureTransport: failed}, " + failed
 	if c.noFailureTransport {
 		transports = "{name: orders, type: doctrine}"
 	}
@@ -75,15 +83,15 @@ spec:
   transports: [%s]
   redelivery: {maxDowntime: %s}
   retention: {period: %.0fh}
-  pruning: {schedule: '%d * * * *', dryRun: %t}
+  pruning: {schedule: '%d * * * *'}
   suspend: %t
-`, namespace, name, transports, maxDowntime, historyPeriod.Hours(), timelineStart.Minute(), c.dryRun, c.suspend)
+`, namespace, w.name, transports, maxDowntime, historyPeriod.Hours(), timelineStart.Minute(), c.suspend)
 }
 
 // install creates a writer, but does not run it.
 func (s *installation) install(kind writerKind, name string, c settings) *writer {
 	s.t.Helper()
-	w := &writer{kind: kind, name: name, file: filepath.Join(s.directory, name+".yaml")}
+	w := &writer{kind: kind, name: name, file: filepath.Join(s.directory, name+".yaml"), server: s.server}
 	s.configure(w, c)
 	return w
 }
@@ -91,7 +99,8 @@ func (s *installation) install(kind writerKind, name string, c settings) *writer
 // configure writes the writer's manifest, and applies it if the operator runs it.
 func (s *installation) configure(w *writer, c settings) {
 	s.t.Helper()
-	text := []byte(c.manifest(s.inbox.Namespace, w.name))
+	w.settings = c
+	text := []byte(w.manifest(s.inbox.Namespace))
 	must.Succeed(s.t, os.WriteFile(w.file, text, 0o600))
 	if w.kind == byCron {
 		return
@@ -120,33 +129,78 @@ func (s *installation) uninstall(w *writer) {
 	s.forget(client.ObjectKeyFromObject(w.resource))
 }
 
-// run runs inbox prune, or reconciles the resource and executes its Job if one is due.
+// run runs inbox prune, or reconciles the resource and executes its Job if one is due. It checks the
+// invariants of a run.
 func (s *installation) run(w *writer) {
 	s.t.Helper()
+	due := s.recordsToRenew(w)
+	ran := true
 	if w.kind == byCron {
-		w.lastRun = s.command("prune", "--quiet", "-f", w.file)
+		w.lastRun = s.command(w.server, "prune", "--quiet", "-f", w.file)
 	} else {
-		s.runOperator(w)
+		ran = s.runOperator(w)
 	}
 	s.keepsNeededRecords(w)
-	// A run may be refused, but nothing in a history is an error or misses a deadline.
-	if w.lastRun.exitCode == runner.ExitFailure {
-		s.t.Errorf("at %s, the run of %s (%s) failed: %s", s.now.Format(time.DateOnly), w.name, w.kind, w.lastRun.stderr)
+	if !ran {
+		return
+	}
+	switch w.lastRun.exitCode {
+	case runner.ExitDone:
+		s.renewedRecords(w, due)
+	case runner.ExitFailure:
+		if !s.mayFail(w) {
+			s.t.Errorf("at %s, the run of %s (%s) failed: %s", s.now.Format(time.DateOnly), w.name, w.kind, w.lastRun.stderr)
+		}
+	}
+	isOrdinaryRun := w.settings == settings{}
+	if _, ranBefore := s.lastRuns[w.key()]; isOrdinaryRun || !ranBefore {
+		s.lastRuns[w.key()] = s.now
 	}
 }
 
-func (s *installation) runOperator(w *writer) {
+// key identifies the writer's lease.
+func (w *writer) key() string { return string(w.kind) + " " + w.name }
+
+// mayFail reports whether the history explains why the writer's last run failed. A run may always be
+// refused, but only a missing stream and the return of a manifest after a long pause are errors.
+func (s *installation) mayFail(w *writer) bool {
+	const longPause = 3 * day
+	last, ranBefore := s.lastRuns[w.key()]
+	returned := ranBefore && s.now.Sub(last) > longPause
+	reportsPause := strings.Contains(w.lastRun.stderr, "inbox audit --list")
+	isNeighbor := w.server != s.server
+	reportsStream := strings.Contains(w.lastRun.stderr, "does not exist")
+	return returned && reportsPause || isNeighbor && reportsStream
+}
+
+// runOperator reports whether a Job ran.
+func (s *installation) runOperator(w *writer) bool {
 	s.t.Helper()
-	s.inbox = w.resource
-	s.step(s.t)
-	if s.state().PruneJobs.Active() {
-		job := activeJob(s.t, s.jobs(s.t))
-		report, err := runner.Prune(s.t.Context(), configOf(s.t, job), runconfig.Env{databaseURLVariable: s.target(s.t)}, nil)
-		w.lastRun = commandResult{exitCode: runner.ExitCode(runner.PruneError(report, err))}
-		s.finishJob(s.t, job, int32(w.lastRun.exitCode), &report) //nolint:gosec // Exit codes are small.
-		s.step(s.t)
+	s.inbox = get(s.t, w.resource)
+	defer func() { w.resource = s.inbox }()
+	if w.server != nil { // Stands for a Secret of the same name in the writer's own cluster.
+		putSecretValues(s.t, s.inbox.Namespace, "redis", map[string]string{"url": w.server.url})
 	}
-	w.resource = s.inbox
+	s.probe()
+	s.step(s.t)
+	if !s.state().PruneJobs.Active() {
+		return false
+	}
+	job := activeJob(s.t, s.jobs(s.t))
+	report, err := runner.Prune(s.t.Context(), configOf(s.t, job), s.env(w.server), nil)
+	w.lastRun = commandResult{exitCode: runner.ExitCode(runner.PruneError(report, err))}
+	s.finishJob(s.t, job, int32(w.lastRun.exitCode), &report) //nolint:gosec // Exit codes are small.
+	s.step(s.t)
+	return true
+}
+
+// env returns the variables of a run whose failure queue is on the server.
+func (s *installation) env(server *redisServer) runconfig.Env {
+	env := runconfig.Env{databaseURLVariable: s.conn.Config().ConnString()}
+	if server != nil {
+		env["INBOX_QUEUE_FAILED_URL"] = server.url
+	}
+	return env
 }
 
 const databaseURLVariable = runconfig.DatabasePrefix + runconfig.URLSuffix
@@ -159,12 +213,12 @@ type commandResult struct {
 
 // command runs the inbox command on the installation's database. The command's own clock is real, but
 // its decisions follow the database's clock.
-func (s *installation) command(arguments ...string) commandResult {
+func (s *installation) command(server *redisServer, arguments ...string) commandResult {
 	s.t.Helper()
 	var stdout, stderr strings.Builder
 	exitCode := cli.Invocation{
 		Arguments: append([]string{"inbox"}, arguments...),
-		Env:       runconfig.Env{databaseURLVariable: s.target(s.t)},
+		Env:       s.env(server),
 		Stdout:    &stdout,
 		Stderr:    &stderr,
 	}.Run(s.t.Context())

@@ -43,6 +43,8 @@ type timeline struct {
 	stride time.Duration
 	// symfonyRetention is the inbox.retention of the running workers, which may differ from the spec.
 	symfonyRetention time.Duration
+	// inboxOff is true while the workers handle messages without recording them.
+	inboxOff bool
 	// ready is the expected reason of Ready.
 	ready string
 	// required maps a message id to the last time at which the message can be redelivered.
@@ -138,6 +140,9 @@ func (l *timeline) work(d time.Duration) {
 // handle inserts the record of a message that can be redelivered within window.
 func (l *timeline) handle(transport, id string, at time.Time, window time.Duration) {
 	l.t.Helper()
+	if l.inboxOff {
+		return
+	}
 	must.Get(l.conn.Exec(l.t.Context(), "INSERT INTO messenger_inbox VALUES ($1, $2, $3)", transport, id, at)).Or(l.t)
 	l.required[id] = at.Add(window)
 }
@@ -211,7 +216,7 @@ func (l *timeline) probe() {
 	now, probed := l.now, make(chan string, 1)
 	l.observer = probe.NewObserver(observeInterval, func() time.Time { return now }, func(owner string) { probed <- owner })
 	l.t.Cleanup(l.observer.Close)
-	l.reconcile() // starts the probe
+	l.step(l.t) // starts the probe
 	<-probed
 }
 
