@@ -3,6 +3,8 @@
 package controllers
 
 import (
+	"net/url"
+	"path"
 	"strings"
 	"testing"
 	"time"
@@ -48,7 +50,7 @@ func TestSchema_ObserveDoesNotMigrate(t *testing.T) {
 	inbox := createManaged(t, target, "schema: {policy: Observe}")
 
 	awaitParity(t, inbox, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonTableMissing, "Observe",
-		"migration")
+		"migration", `in database "`+path.Base(must.Get(url.Parse(target)).Or(t).Path)+`"`)
 	pgtest.ExecuteAt(t, target, doctrineTable) // the application's migration
 	awaitReadyParity(t, inbox)
 }

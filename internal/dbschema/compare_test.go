@@ -240,3 +240,8 @@ func TestVerdict_AwaitsUniqueKeyOnlyIfBuildEndsEveryViolation(t *testing.T) {
 	table.ReferencedBy = []string{"orders_message_fkey"}
 	must.Equal(t, Compare(contract(), table).AwaitsUniqueKey(), false, "running build and a foreign key")
 }
+
+func TestCompare_NamesDatabaseOfMissingTable(t *testing.T) {
+	verdict := compareMissingTable(Contract{Schema: "app", Table: "inbox"}, Observed{SchemaExists: true, Database: "shop"})
+	must.Contain(t, verdict.Findings[0].Message, `does not exist in database "shop".`)
+}
