@@ -120,7 +120,8 @@ func newLintCommand() *cobra.Command {
 		Use:   "lint [FILE...] [--project DIR]",
 		Short: "Find inbox mistakes in Symfony's configuration",
 		Long: `Reports settings that make an inbox ineffective or unsafe, grouped by rule. With -f, it also uses
-and compares the manifest. It exits with 1 if it finds an error.` + symfonyInputHelp,
+and compares the manifest, and names on standard error the variables that it took from .env files.
+It exits with 1 if it finds an error.` + symfonyInputHelp,
 		Example: `  inbox lint --project .
   inbox lint --project . --console -f deploy/inbox.yaml --strict --ignore redis-consumer-shared`,
 		RunE: func(command *cobra.Command, files []string) error {
@@ -131,6 +132,10 @@ and compares the manifest. It exits with 1 if it finds an error.` + symfonyInput
 			report, err := lint.Run(config, resources, ignore)
 			if err != nil {
 				return err
+			}
+			// This is no finding, because --strict must pass if production uses the same values.
+			if warning := config.AssumedWarning(); warning != "" && flags.manifest != "" {
+				command.PrintErrln(warning)
 			}
 			return printLintReport(command.OutOrStdout(), report, format, strict)
 		},

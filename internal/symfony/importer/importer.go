@@ -325,9 +325,8 @@ func (r *Result) noteAssumptions() {
 	for _, name := range policy.UnusedFailureTransports(r.Spec) {
 		r.note("The input shows no transport that sends its failed messages to %[1]q. Set failure_transport: %[1]s.", name)
 	}
-	if len(r.config.Assumed) > 0 {
-		r.note("Taken from .env files or defaults: %s. Pass --set-env if production differs.",
-			messenger.MaskValue(strings.Join(r.config.Assumed, ", ")))
+	if warning := r.config.AssumedWarning(); warning != "" {
+		r.note("%s", warning)
 	}
 	if len(r.config.Unset) > 0 {
 		r.note("%s", r.unsetNote())

@@ -55,6 +55,15 @@ func (c *Configuration) Advice(value Value) string {
 	return c.DumpAdvice()
 }
 
+// AssumedWarning returns one message about all assumed variables, or "".
+func (c *Configuration) AssumedWarning() string {
+	if len(c.Assumed) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("Taken from .env files or defaults: %s. Pass --set-env if production differs.",
+		MaskValue(strings.Join(c.Assumed, ", ")))
+}
+
 // UnreadWarning returns one message about all unread files, or "".
 func (c *Configuration) UnreadWarning() string {
 	if len(c.Unread) == 0 {
