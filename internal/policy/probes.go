@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -216,12 +217,12 @@ func transportsObserved(spec *v1alpha1.MessagingInboxSpec, observations Observat
 			continue
 		}
 		name := string(spec.Transports[i].Name)
-		observed = append(observed, name)
+		observed = append(observed, strconv.Quote(name)) // A usual name is "failed".
 		switch result := observations.Results[name]; {
 		case result.Failure != nil:
 			failed = append(failed, fmt.Sprintf("%s (%s): %s", name, result.Failure.Reason, result.Failure.Message))
 		case result.Seen == nil:
-			pending = append(pending, name)
+			pending = append(pending, strconv.Quote(name))
 		case len(result.Seen.Gaps) > 0:
 			gaps = append(gaps, name+": "+strings.Join(result.Seen.Gaps, ", "))
 		}
@@ -235,8 +236,8 @@ func transportsObserved(spec *v1alpha1.MessagingInboxSpec, observations Observat
 		return isUnknown(conditionType, v1alpha1.ReasonPending, "Not probed yet: %s.", joinNames(pending))
 	case len(gaps) > 0:
 		return isTrue(conditionType, v1alpha1.ReasonSucceeded,
-			"Probed %s. Some values are not visible in transport %s", joinNames(observed), firstOf(gaps))
+			"Probing succeeded for %s. Some values are not visible in transport %s", joinNames(observed), firstOf(gaps))
 	default:
-		return isTrue(conditionType, v1alpha1.ReasonSucceeded, "Probed %s.", joinNames(observed))
+		return isTrue(conditionType, v1alpha1.ReasonSucceeded, "Probing succeeded for %s.", joinNames(observed))
 	}
 }

@@ -366,11 +366,11 @@ func TestTransportsObserved_ReportsProbeResults(t *testing.T) {
 		},
 		"not yet": {
 			probed, []queuestate.Result{seen("a", queuestate.Observation{}), {Transport: "b"}}, metav1.ConditionUnknown,
-			v1alpha1.ReasonPending, ": b.",
+			v1alpha1.ReasonPending, `: "b".`,
 		},
 		"all seen": {
 			probed, []queuestate.Result{seen("a", queuestate.Observation{}), seen("b", queuestate.Observation{})},
-			metav1.ConditionTrue, v1alpha1.ReasonSucceeded, "Probed a, b.",
+			metav1.ConditionTrue, v1alpha1.ReasonSucceeded, `Probing succeeded for "a", "b".`,
 		},
 		"missing privilege": {
 			probed,
