@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -171,15 +172,13 @@ func TestStatus_OfHealthyResourceIsShortAndCurrent(t *testing.T) {
 	s.now = time.Now()
 	s.step(t)
 	s.runJob(t)
+	must.Contain(t, s.inbox.Status.Pruning.LastRun.Message, "on hold")
 
 	s.now = s.inbox.Status.Renewal.HoldUntil.Add(-time.Second)
 	must.Equal(t, s.step(t).RequeueAfter, time.Second, "the next reconcile is at the end of the hold")
 	s.advance(t, time.Second)
 
-	user := must.Get(apiServer.AddUser(envtest.User{Name: "reader", Groups: []string{"system:masters"}}, nil)).Or(t)
-	stdout, _, err := must.Get(user.Kubectl()).Or(t).Run("--cache-dir", t.TempDir(), "-n", s.inbox.Namespace, "describe", "inbox")
-	must.Succeed(t, err)
-	text := string(must.Get(io.ReadAll(stdout)).Or(t))
+	text := s.kubectl(t, "describe", "inbox")
 	lines := strings.Count(text, "\n")
 	t.Logf("%d lines:\n%s", lines, text)
 	must.Equal(t, lines <= 130, true, "the output is short")
@@ -188,4 +187,19 @@ func TestStatus_OfHealthyResourceIsShortAndCurrent(t *testing.T) {
 	must.Contain(t, status, "Last Scan:", "Window:")
 	must.Equal(t, regexp.MustCompile(`(?i)\b(false|unknown|pending|hold|warnings?:).*`).FindString(status), "", "stale or alarming text")
 	must.Equal(t, containsText(drain(s.events), "Warning"), false, "warning events")
+}
+
+// kubectlUsers serializes envtest's AddUser and Kubectl, which are not safe for concurrent use.
+var kubectlUsers sync.Mutex
+
+// kubectl runs kubectl in the resource's namespace, and returns its standard output.
+func (s *harness) kubectl(t *testing.T, arguments ...string) string {
+	t.Helper()
+	kubectlUsers.Lock()
+	defer kubectlUsers.Unlock()
+	user := must.Get(apiServer.AddUser(envtest.User{Name: "reader", Groups: []string{"system:masters"}}, nil)).Or(t)
+	arguments = append(arguments, "--cache-dir", t.TempDir(), "-n", s.inbox.Namespace)
+	stdout, _, err := must.Get(user.Kubectl()).Or(t).Run(arguments...)
+	must.Succeed(t, err)
+	return string(must.Get(io.ReadAll(stdout)).Or(t))
 }

@@ -9,6 +9,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/policy"
+	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
@@ -19,6 +21,8 @@ func TestCoverage_ReportsUndeclaredTransport(t *testing.T) {
 	s := newHarness(t, "pruning: {suspend: true}")
 	s.step(t)
 	s.mustHaveCoverage(t, metav1.ConditionUnknown, v1alpha1.ReasonNoRecords, "No record of orders")
+	s.advance(t, time.Minute)
+	must.Equal(t, policy.NothingRecorded(&s.inbox.Status), true, "with only the lease in the table")
 	pgtest.ExecuteAt(t, s.target(t), `INSERT INTO messenger_inbox VALUES ('orders', 'first', now() AT TIME ZONE 'UTC')`)
 	s.advance(t, time.Minute)
 	s.mustHaveCoverage(t, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
@@ -30,6 +34,7 @@ func TestCoverage_ReportsUndeclaredTransport(t *testing.T) {
 	s.advance(t, time.Minute)
 	s.mustHaveCoverage(t, metav1.ConditionFalse, v1alpha1.ReasonUncoveredRecords, `"audit", "mail" are never pruned`)
 	mustMention(t, s.inbox, v1alpha1.ConditionReady, "warning in CoverageComplete")
+	must.Contain(t, s.kubectl(t, "get", "inbox"), " True ", " UncoveredRecords ")
 
 	// Push the transport's records out of the sampled range.
 	pgtest.ExecuteAt(t, s.target(t),

@@ -15,7 +15,7 @@ import (
 // +kubebuilder:printcolumn:name="Pruning",type=string,JSONPath=`.status.conditions[?(@.type=="PruningHealthy")].reason`
 // +kubebuilder:printcolumn:name="Renewal",type=string,JSONPath=`.status.conditions[?(@.type=="RecordsRenewed")].reason`
 // +kubebuilder:printcolumn:name="Last-Scan",type=date,JSONPath=`.status.renewal.lastScan`
-// +kubebuilder:printcolumn:name="Warning",type=string,JSONPath=`.status.warnings[0].reason`
+// +kubebuilder:printcolumn:name="Warning",type=string,JSONPath=`.status.warningReason`
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
 // +kubebuilder:printcolumn:name="Required",type=string,JSONPath=`.status.retention.required`,priority=1
 // +kubebuilder:printcolumn:name="App-Period",type=string,JSONPath=`.status.retention.applicationPeriod`,priority=1

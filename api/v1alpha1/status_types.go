@@ -23,6 +23,10 @@ type MessagingInboxStatus struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=16
 	Warnings []Warning `json:"warnings,omitempty"`
+	// warningReason is the WARNING column of kubectl get: the reason of the first warning. Without one, it is
+	// UncoveredRecords if a transport that the spec lacks has records, or else ProbeFailed if a probe fails.
+	// +optional
+	WarningReason string `json:"warningReason,omitempty"`
 	// retention shows how long records are required and kept.
 	// +optional
 	Retention *RetentionStatus `json:"retention,omitempty"`

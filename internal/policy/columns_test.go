@@ -14,6 +14,7 @@ import (
 	"k8s.io/client-go/util/jsonpath"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -64,6 +65,21 @@ func healthyWorld(t *testing.T) *world {
 	return w
 }
 
+// recordsOf returns a step that finds records of the given uncovered transports, and no others.
+func recordsOf(names ...string) func(*world) {
+	return func(w *world) {
+		w.facts.Records.Transports = &TransportSample{All: true, Others: names}
+		w.step()
+	}
+}
+
+// failProbe replaces the spec with one that has a failing probe, and a transport without an inbox.
+func failProbe(w *world) {
+	w.facts.Probes = []queuestate.Result{{Transport: "orders", Failure: &queuestate.Failure{Reason: "NoAnswer"}}}
+	w.change("transports: [{name: orders, type: doctrine, failureTransport: failed, observe: {}}, " +
+		"{name: failed, type: doctrine, inbox: false}, {name: mail, type: amqp, inbox: false}]")
+}
+
 func TestPrinterColumns_HealthyRowFits80Columns(t *testing.T) {
 	output, _ := kubectlGet(t, healthyWorld(t))
 
@@ -99,6 +115,18 @@ func TestPrinterColumns_ShowEveryFault(t *testing.T) {
 			func(w *world) { w.sample(true).sample(false) },
 			map[string]string{"READY": "True", "WARNING": v1alpha1.ReasonRecordsLost},
 		},
+		"undeclared transport": {
+			recordsOf("mail"),
+			map[string]string{"READY": "True", "REASON": v1alpha1.ReasonSucceeded, "WARNING": v1alpha1.ReasonUncoveredRecords},
+		},
+		"probe fails": {
+			failProbe,
+			map[string]string{"READY": "True", "REASON": v1alpha1.ReasonSucceeded, "WARNING": v1alpha1.ReasonProbeFailed},
+		},
+		"warning and undeclared transport": {
+			func(w *world) { recordsOf("mail")(w.sample(true).sample(false)) },
+			map[string]string{"WARNING": v1alpha1.ReasonRecordsLost},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := healthyWorld(t)
@@ -108,5 +136,28 @@ func TestPrinterColumns_ShowEveryFault(t *testing.T) {
 				must.Equal(t, cells[header], want, output)
 			}
 		})
+	}
+}
+
+func TestPrinterColumns_OmitDeclaredGaps(t *testing.T) {
+	w := newWorld(t, "transports: [{name: orders, type: amqp}, {name: mail, type: amqp, inbox: false}, "+
+		"{name: bulk, type: amqp, batchHandlers: true}]")
+	for reason, step := range map[string]func(*world){
+		v1alpha1.ReasonUnprotectedTransports: recordsOf(),
+		v1alpha1.ReasonUncoveredRecords:      recordsOf("mail"),
+	} {
+		step(w)
+		w.mustBe(v1alpha1.ConditionCoverageComplete, metav1.ConditionFalse, reason)
+		output, cells := kubectlGet(t, w)
+		must.Equal(t, cells["WARNING"], "", output)
+	}
+}
+
+func TestWarningReason_AffectsNoPermission(t *testing.T) {
+	for _, fault := range []func(*world){recordsOf("mail"), failProbe} {
+		w := healthyWorld(t)
+		fault(w)
+		w.mustBe(v1alpha1.ConditionRecordsProtected, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
+		must.Equal(t, w.MayDelete, true, w.Status.WarningReason)
 	}
 }

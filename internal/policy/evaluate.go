@@ -84,10 +84,12 @@ func Evaluate(inbox *v1alpha1.MessagingInbox, facts *Facts, now time.Time) *Deci
 	e.updateTable()       // the table's size
 	e.updateOtherLeases() // what other resources require, and at which age a run deletes
 	e.updateTransports()  // which transports have records
+	e.updateUndeclared()  // since when the spec has lacked one of them
 	e.recordRuns()        // what the operator has deleted
 	e.updateHistory()     // what other clients have deleted
 	e.updateRenewal()     // whether the scans are in time
 	e.updateBehind()      // whether expired records remain
+	e.dropEndedHold()     // whether the last run's message still applies
 	e.updateWarnings()    // which records are at risk
 
 	e.set(
@@ -114,6 +116,7 @@ func Evaluate(inbox *v1alpha1.MessagingInbox, facts *Facts, now time.Time) *Deci
 	e.set(e.summary()...)
 	sortConditions(e.Status.Conditions)
 	e.explainRefusals()
+	e.Status.WarningReason = warningReason(e.MessagingInbox)
 
 	e.Status.ObservedGeneration = e.Generation
 	e.save()

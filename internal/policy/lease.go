@@ -120,7 +120,7 @@ func (r *Resource) abandonedLease(f warningEvidence) *v1alpha1.Warning {
 		return new(r.Status.Warnings[i])
 	}
 	a := f.Leases.Abandoned(r.deletion())
-	if a == nil {
+	if a == nil || f.AwaitsTakeover {
 		return nil
 	}
 	fact := "has not been refreshed"
@@ -140,14 +140,21 @@ func (r *Resource) abandonedLease(f warningEvidence) *v1alpha1.Warning {
 	}
 }
 
-// awaitsTakeover reports whether the manifest's next scan may still make the cutoffs of former writers
+// awaitsTakeover reports whether the resource's next scan may still make the cutoffs of former writers
 // irrelevant, as after a rename. Nobody should be asked to release their leases before that scan.
 func (e *evaluation) awaitsTakeover() bool {
 	leases := e.facts.Leases.Current
-	if !e.ownsManifestLease() || leases == nil || e.Renewal.Scope == "" {
+	if leases == nil || e.Renewal.Scope == "" {
 		return false
 	}
-	return e.State.BlockingLease == nil && !leases.Scanning(e.Lease)
+	if e.State.BlockingLease != nil { // No scan ends another lease's retention.
+		return false
+	}
+	if e.ownsManifestLease() {
+		return !leases.Scanning(e.Lease)
+	}
+	// The manager waits only for its first scan, so that the warning lasts through an outage of its Jobs.
+	return leases.ScanState(e.Lease, e.Renewal.Scope).LastScan.IsZero()
 }
 
 // loweredManifestRetention warns while the lease of a manifest postpones pruning, because an earlier

@@ -99,6 +99,28 @@ func TestAbandonedLease_LastsUntilExpiryWhileLeasesAreUnread(t *testing.T) {
 	must.EqualList(t, w.advance(time.Second).warnings(), nil)
 }
 
+func TestAbandonedLease_WaitsForFirstScanUnlessRetentionIsLonger(t *testing.T) {
+	withFormerLease := func(retention time.Duration) *world {
+		w := newWorld(t, ordinary)
+		claim := lease.Claim{ID: "abcdef0123", Transports: []string{"orders"}, Retention: retention, Scope: "queues"}
+		w.facts.Leases.Current = leasesWith(claim, hoursAgo(48).Time)
+		w.facts.Leases.Current.Now = start
+		return w.step()
+	}
+	abandoned := []string{v1alpha1.ReasonAbandonedLease}
+	must.EqualList(t, withFormerLease(500*time.Hour).warnings(), abandoned)
+
+	w := withFormerLease(time.Hour)
+	must.EqualList(t, w.warnings(), nil)
+
+	// The former lease has other queues, so the scan does not replace its cutoff.
+	w.addScanState(redelivery.ScanState{LastScan: start})
+	must.EqualList(t, w.step().warnings(), abandoned)
+
+	w.facts.Leases.Current.Now = start.Add(26 * time.Hour)
+	must.EqualList(t, w.advance(26*time.Hour).warnings(), abandoned)
+}
+
 func TestLoad_RecoversRetentionFromLeaseAfterLostState(t *testing.T) {
 	w := newWorld(t, everyMinute).step()
 	own := leasesWith(lease.Claim{ID: w.Lease, Transports: []string{"orders"}, Retention: 900 * time.Hour}, start)

@@ -38,6 +38,40 @@ func (e *evaluation) updateTransports() {
 	}
 }
 
+// updateUndeclared records since when a transport that the spec lacks has had records. The time is part of
+// the state, so that a restart of the manager does not postpone the alert InboxTransportUndeclared.
+func (e *evaluation) updateUndeclared() {
+	switch {
+	case !HasUndeclaredRecords(e.MessagingInbox):
+		e.State.UndeclaredSince = time.Time{}
+	case e.State.UndeclaredSince.IsZero():
+		e.State.UndeclaredSince = e.now.UTC().Truncate(time.Second)
+	}
+}
+
+// HasUndeclaredRecords reports whether an uncovered transport is absent from the spec. A transport with
+// inbox: false does not count, because the user has decided about it.
+func HasUndeclaredRecords(inbox *v1alpha1.MessagingInbox) bool {
+	table := inbox.Status.Table
+	if table == nil {
+		return false
+	}
+	return slices.ContainsFunc(table.UncoveredTransports, func(uncovered v1alpha1.UncoveredTransport) bool {
+		return !slices.ContainsFunc(inbox.Spec.Transports, func(t v1alpha1.Transport) bool { return string(t.Name) == uncovered.Name })
+	})
+}
+
+// NothingRecorded reports whether the table was sampled, and no record was ever found. A table whose records
+// have all expired does not count, because lastRecord outlasts them.
+func NothingRecorded(status *v1alpha1.MessagingInboxStatus) bool {
+	table := status.Table
+	if table == nil {
+		return false
+	}
+	isEmpty := table.OldestRecord == nil && len(table.UncoveredTransports) == 0
+	return isEmpty && len(LastRecords(status.Transports)) == 0
+}
+
 // LastRecords returns the lastRecord of each transport that has one.
 func LastRecords(statuses []v1alpha1.TransportStatus) map[string]time.Time {
 	last := map[string]time.Time{}
@@ -190,6 +224,6 @@ func neverPruned(spec *v1alpha1.MessagingInboxSpec, uncovered []v1alpha1.Uncover
 		return ""
 	}
 	return fmt.Sprintf("Records of %s are never pruned. Declare each transport in spec.transports with inbox: true, "+
-		"or delete its records if none of its messages can be redelivered.",
+		"even a removed one, until its records are pruned.",
 		joinNames(names))
 }

@@ -188,8 +188,35 @@ func TestCoverage_NamesUndeclaredTransports(t *testing.T) {
 	const transports = "transports: [{name: orders, type: amqp}, {name: failed, type: doctrine, inbox: false}"
 	forgotten := []v1alpha1.UncoveredTransport{{Name: "audit\n"}, {Name: "failed"}, {Name: "orders"}}
 	mustBe(t, coverageOf(declared(t, transports+"]"), forgotten), metav1.ConditionFalse, v1alpha1.ReasonUncoveredRecords,
-		`Records of "audit\n", "failed" are never pruned`)
+		`Records of "audit\n", "failed" are never pruned`, "even a removed one, until its records are pruned.")
 	mustBe(t, coverageOf(declared(t, transports+"]"), forgotten[2:]), metav1.ConditionFalse, v1alpha1.ReasonUnprotectedTransports)
 	mustBe(t, coverageOf(declared(t, "transports: [{name: orders, type: amqp}]"), forgotten[2:]), metav1.ConditionTrue,
 		v1alpha1.ReasonSucceeded)
+}
+
+func TestUpdateUndeclared_KeepsFirstTimeUntilTransportIsDeclared(t *testing.T) {
+	w := newWorld(t, ordinary)
+	recordsOf("failed")(w)
+	must.Equal(t, w.State.UndeclaredSince.IsZero(), true, "for a transport with inbox: false")
+
+	recordsOf("failed", "mail")(w)
+	must.Equal(t, w.advance(25*time.Hour).State.UndeclaredSince, start)
+
+	w.facts.Records.Transports = nil
+	must.Equal(t, w.advance(time.Hour).State.UndeclaredSince, start, "while the names cannot be read")
+
+	w.change("transports: [{name: orders, type: amqp}, {name: failed, type: amqp}, {name: mail, type: amqp}]")
+	must.Equal(t, w.State.UndeclaredSince.IsZero(), true, "after the transport was declared")
+}
+
+func TestNothingRecorded_EndsWithFirstRecord(t *testing.T) {
+	w := newWorld(t, ordinary).step()
+	must.Equal(t, NothingRecorded(&w.Status), false, "before the first sample")
+
+	recordsOf()(w)
+	must.Equal(t, NothingRecorded(&w.Status), true, "in an empty table")
+	must.Equal(t, NothingRecorded(&w.sample(true).Status), false, "with a record")
+
+	w.Status.Table.OldestRecord = nil
+	must.Equal(t, NothingRecorded(&w.Status), false, "after the record has expired")
 }

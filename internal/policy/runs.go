@@ -59,9 +59,6 @@ func (d *Decision) recordPruningRuns(jobs PruningJobs) {
 		}
 		d.Status.Pruning = cmp.Or(d.Status.Pruning, &v1alpha1.PruningStatus{})
 		d.Status.Pruning.LastRun = new(*result)
-		if onHold := result.Result == v1alpha1.RunDone && result.Scan != nil && result.Cutoff == nil; onHold {
-			d.Status.Pruning.LastRun.Message = "" // It would outlast the hold, which the conditions report.
-		}
 		if !result.DryRun {
 			d.Status.Pruning.RowsDeleted += result.RowsDeleted
 		}
@@ -71,6 +68,21 @@ func (d *Decision) recordPruningRuns(jobs PruningJobs) {
 		if result.Result == v1alpha1.RunStopped {
 			d.Events = append(d.Events, Event{Reason: "RunStopped", Action: "Prune", Message: fmt.Sprintf("Job %s was stopped.", result.Job)})
 		}
+	}
+}
+
+// dropEndedHold removes the message of a run that deleted nothing once deletion is no longer delayed. The
+// message would otherwise announce a hold until the next run.
+func (e *evaluation) dropEndedHold() {
+	run := e.Status.Pruning.LastRun
+	if run == nil {
+		return
+	}
+	wasHeld := run.Result == v1alpha1.RunDone && run.Scan != nil && run.Cutoff == nil
+	onHold := e.Status.Renewal != nil && e.Status.Renewal.HoldUntil != nil
+	behind := !e.State.BehindSince.IsZero()
+	if wasHeld && !onHold && !behind {
+		run.Message = ""
 	}
 }
 

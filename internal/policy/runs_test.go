@@ -154,3 +154,29 @@ func TestEvaluate_StartsRequestedKindOfRun(t *testing.T) {
 		must.Equal(t, *newWorld(t, ordinary).annotate(v1alpha1.RequestAnnotation, kind+"@1").StartRun, want, kind)
 	}
 }
+
+func TestDropEndedHold_KeepsMessageWhileDeletionIsDelayed(t *testing.T) {
+	const message = "The scanned queues have changed, which restarts the hold."
+	heldForAnHour := func() *world {
+		w := newWorld(t, ordinary).step()
+		w.startRun()
+		w.addScanState(redelivery.ScanState{LastScan: start, HoldUntil: start.Add(time.Hour)})
+		return w.endRun(v1alpha1.PruningRun{Result: v1alpha1.RunDone, Scan: &v1alpha1.ScanResult{}, Message: message})
+	}
+	w := heldForAnHour()
+	must.Equal(t, w.Status.Pruning.LastRun.Message, message, "during the hold")
+	must.Equal(t, w.advance(time.Hour).Status.Pruning.LastRun.Message, "", "after the hold")
+
+	w = heldForAnHour()
+	w.facts.Records.OldestCovered = new(start.AddDate(0, 0, -30))
+	must.Equal(t, w.sample(true).advance(time.Hour).Status.Pruning.LastRun.Message, message, "while pruning is behind")
+}
+
+// addScanState adds a scan state of the resource to the leases.
+func (w *world) addScanState(state redelivery.ScanState) {
+	leases := w.facts.Leases.Current
+	advance := func(redelivery.ScanState, time.Time) redelivery.ScanState { return state }
+	for _, write := range leases.AdvanceScan(w.Lease, w.Renewal.Scope, nil, advance, lease.Completeness{}) {
+		leases.Add(write.ID, state.LastScan)
+	}
+}

@@ -68,6 +68,8 @@ type State struct {
 	QueueTables int `json:"queueTables,omitempty"`
 	// BehindSince is the time since which pruning has been behind, or zero. See updateBehind.
 	BehindSince time.Time `json:"behindSince,omitzero"`
+	// UndeclaredSince is the time since which HasUndeclaredRecords has been true, or zero.
+	UndeclaredSince time.Time `json:"undeclaredSince,omitzero"`
 	// PruneJobs tracks the resource's pruning Jobs.
 	PruneJobs JobSequence `json:"pruneJobs,omitzero"`
 	// FirstScan is the first complete scan whose result the resource has seen.

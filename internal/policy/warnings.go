@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
@@ -21,8 +22,10 @@ type warningEvidence struct {
 	Observations Observations
 	// Scan is the scan of the last run, or nil.
 	Scan *v1alpha1.ScanResult
-	// Leases are the leases in the table, or nil if they were not read or cannot be assessed yet.
+	// Leases are the leases in the table, or nil if they were not read.
 	Leases *lease.Set
+	// AwaitsTakeover is true if the next scan may end the delay that another lease causes.
+	AwaitsTakeover bool
 	// ManifestRetention is the longer retention of an earlier version of a manifest, or nil.
 	ManifestRetention *lease.Previous
 	// WriteFailure and ReleaseFailure are those of LeaseFacts.
@@ -39,9 +42,8 @@ func (e *evaluation) evidence() warningEvidence {
 	leases := &e.facts.Leases
 	f.WriteFailure = leases.WriteFailure
 	f.ReleaseFailure = leases.ReleaseFailure
-	if !e.awaitsTakeover() {
-		f.Leases = leases.Current
-	}
+	f.Leases = leases.Current
+	f.AwaitsTakeover = e.awaitsTakeover()
 	if e.ownsManifestLease() && leases.Current != nil {
 		f.ManifestRetention = leases.Current.PreviousRetention(e.claim())
 	}
@@ -101,6 +103,22 @@ func RecordsProtected(warnings []v1alpha1.Warning) metav1.Condition {
 		message = fmt.Sprintf("status.warnings has %s. %s: %s", joinNames(reasons), reasons[0], message)
 	}
 	return isFalse(conditionType, warnings[0].Reason, "%s", message)
+}
+
+// warningReason returns status.warningReason. A printer column can show only one field, and no other column
+// shows a forgotten transport or a failed probe. A gap that the spec declares, such as inbox: false, is omitted.
+func warningReason(inbox *v1alpha1.MessagingInbox) string {
+	status := &inbox.Status
+	switch {
+	case len(status.Warnings) > 0:
+		return status.Warnings[0].Reason
+	case HasUndeclaredRecords(inbox):
+		return v1alpha1.ReasonUncoveredRecords
+	case meta.IsStatusConditionFalse(status.Conditions, v1alpha1.ConditionTransportsObserved):
+		return v1alpha1.ReasonProbeFailed
+	default:
+		return ""
+	}
 }
 
 // deletionHold returns RecordsProtected for the first warning that forbids deletion, or nil.

@@ -34,7 +34,7 @@ spec:
     - jsonPath: .status.renewal.lastScan
       name: Last-Scan
       type: date
-    - jsonPath: .status.warnings[0].reason
+    - jsonPath: .status.warningReason
       name: Warning
       type: string
     - jsonPath: .metadata.creationTimestamp
@@ -1560,6 +1560,11 @@ spec:
                 x-kubernetes-list-map-keys:
                 - name
                 x-kubernetes-list-type: map
+              warningReason:
+                description: |-
+                  warningReason is the WARNING column of kubectl get: the reason of the first warning. Without one, it is
+                  UncoveredRecords if a transport that the spec lacks has records, or else ProbeFailed if a probe fails.
+                type: string
               warnings:
                 description: |-
                   warnings lists the events and the evidence that put records at risk, critical ones first. The

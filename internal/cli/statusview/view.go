@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"text/tabwriter"
@@ -52,9 +53,20 @@ func List(out io.Writer, inboxes []v1alpha1.MessagingInbox, options Options) err
 	v := &view{Options: options}
 	v.row("NAMESPACE", "NAME", "LEASE", "STATUS")
 	for i := range inboxes {
-		v.row(inboxes[i].Namespace, inboxes[i].Name, leaseID(&inboxes[i]), v.readiness(&inboxes[i]))
+		inbox := &inboxes[i]
+		v.row(inbox.Namespace, inbox.Name, leaseID(inbox), v.readiness(inbox, listedConcerns(inbox)))
 	}
 	return v.write(out)
+}
+
+// listedConcerns omits the gaps in coverage that the spec declares, as kubectl get does. They are permanent,
+// and would hide a failed probe.
+func listedConcerns(inbox *v1alpha1.MessagingInbox) []metav1.Condition {
+	concerns := policy.Concerns(inbox.Status.Conditions)
+	if policy.HasUndeclaredRecords(inbox) {
+		return concerns
+	}
+	return slices.DeleteFunc(concerns, func(c metav1.Condition) bool { return c.Type == v1alpha1.ConditionCoverageComplete })
 }
 
 func leaseID(inbox *v1alpha1.MessagingInbox) string {
@@ -70,7 +82,7 @@ func Show(out io.Writer, inbox *v1alpha1.MessagingInbox, options Options) error 
 	v := &view{Options: options}
 	status := &inbox.Status
 	v.row("Name:", inbox.Namespace+"/"+inbox.Name)
-	v.row("Status:", v.readiness(inbox))
+	v.row("Status:", v.readiness(inbox, policy.Concerns(status.Conditions)))
 	v.retention(status.Retention)
 	if t := status.Table; t != nil {
 		v.row("Table:", estimatedRows(t.Rows)+", "+size(t.Bytes)+v.clause("oldest record", t.OldestRecord))
@@ -82,6 +94,7 @@ func Show(out io.Writer, inbox *v1alpha1.MessagingInbox, options Options) error 
 			last = fmt.Sprintf("%s (%s)", runOutcome(p.LastRun), v.when(&p.LastRun.CompletedAt))
 		}
 		v.row("Pruning:", last+v.clause("next run", p.NextRun))
+		v.runMessage(inbox, p.LastRun)
 	}
 	if len(status.Conditions) > 0 {
 		v.transports(status.Transports)
@@ -90,10 +103,24 @@ func Show(out io.Writer, inbox *v1alpha1.MessagingInbox, options Options) error 
 	return v.write(out)
 }
 
-func (v *view) readiness(inbox *v1alpha1.MessagingInbox) string {
+// runMessage writes the message of the last run while deletion is delayed, because only the run knows the cause.
+func (v *view) runMessage(inbox *v1alpha1.MessagingInbox, run *v1alpha1.PruningRun) {
+	if run == nil || run.Message == "" {
+		return
+	}
+	behind := !policy.Load(inbox).State.BehindSince.IsZero()
+	if v.Wide || behind || v.onHold(inbox.Status.Renewal) {
+		v.row("Last run:", run.Message)
+	}
+}
+
+func (v *view) onHold(renewal *v1alpha1.RenewalStatus) bool {
+	return renewal != nil && renewal.HoldUntil != nil && renewal.HoldUntil.After(v.Now)
+}
+
+func (v *view) readiness(inbox *v1alpha1.MessagingInbox, concerns []metav1.Condition) string {
 	ready := meta.FindStatusCondition(inbox.Status.Conditions, v1alpha1.ConditionReady)
 	due, missed := missedReconcile(inbox, v.Now)
-	concerns := policy.Concerns(inbox.Status.Conditions)
 	switch {
 	case ready == nil:
 		return "Not reconciled. Check that an operator watches this namespace."
@@ -111,6 +138,8 @@ func (v *view) readiness(inbox *v1alpha1.MessagingInbox) string {
 		return "Ready, with a warning (" + concerns[0].Reason + ")"
 	case inbox.Spec.Pruning.Suspend:
 		return "Ready, pruning suspended"
+	case policy.NothingRecorded(&inbox.Status):
+		return "Ready, but Symfony has recorded nothing yet"
 	default:
 		return "Ready"
 	}
@@ -144,7 +173,7 @@ func (v *view) renewal(status *v1alpha1.MessagingInboxStatus) {
 	if r.LastScan != nil {
 		text = "last complete scan " + v.when(r.LastScan)
 	}
-	if r.HoldUntil != nil && r.HoldUntil.After(v.Now) {
+	if v.onHold(r) {
 		text += v.clause("deletion hold ends", r.HoldUntil)
 	}
 	v.row("Renewal:", text+v.clause("deadline", r.Deadline))

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
@@ -82,6 +83,10 @@ func TestShowAndList_ReportReadiness(t *testing.T) {
 		"Not reconciled":            func(i *inbox) { i.Status = v1alpha1.MessagingInboxStatus{} },
 		"the spec has changed":      func(i *inbox) { i.Generation++ },
 		"an update was due 30m ago": func(i *inbox) { i.Status.Pruning.NextRun = ago(30) },
+		"Ready, but Symfony has recorded nothing yet": func(i *inbox) {
+			i.Status.Table.OldestRecord = nil
+			i.Status.Transports[0].LastRecord = nil
+		},
 	} {
 		edited := read(t)
 		edited.Status.Conditions = edited.Status.Conditions[:2] // without the warning
@@ -104,6 +109,41 @@ func TestList_ShowsOwnLeaseOfEachResource(t *testing.T) {
 		"NAMESPACE  NAME    LEASE       STATUS\n",
 		"shop       orders  0a1b2c3d4e  Ready",
 		"shop       new     -           Not reconciled")
+}
+
+func TestList_OmitsDeclaredGaps(t *testing.T) {
+	inbox := read(t)
+	inbox.Status.Table.UncoveredTransports = []v1alpha1.UncoveredTransport{{Name: "mail"}}
+	inbox.Status.Conditions = append(inbox.Status.Conditions, metav1.Condition{
+		Type: v1alpha1.ConditionCoverageComplete, Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonUncoveredRecords,
+	})
+	list := func() string {
+		var out bytes.Buffer
+		must.Succeed(t, List(&out, []v1alpha1.MessagingInbox{*inbox}, Options{Now: now}))
+		return out.String()
+	}
+	must.Contain(t, list(), "warning (UncoveredRecords)")
+
+	inbox.Spec.Transports = []v1alpha1.Transport{{Name: "mail", Inbox: false}}
+	must.Contain(t, list(), "warning (ProbeFailed)")
+
+	meta.RemoveStatusCondition(&inbox.Status.Conditions, v1alpha1.ConditionTransportsObserved)
+	must.Contain(t, list(), "  Ready\n")
+	must.Contain(t, show(t, inbox, Options{Now: now}), "warning (UncoveredRecords)")
+}
+
+func TestShow_PrintsRunMessageWhileDeletionIsDelayed(t *testing.T) {
+	const message = "The scanned queues have changed, which restarts the hold."
+	inbox := read(t)
+	inbox.Status.Pruning.LastRun.Message = message
+	must.Contain(t, show(t, inbox, Options{Now: now}), "Last run:     "+message)
+
+	inbox.Status.Renewal.HoldUntil.Time = now.Add(-time.Second)
+	must.Equal(t, strings.Contains(show(t, inbox, Options{Now: now}), message), false, "the message outlasts the hold")
+	must.Contain(t, show(t, inbox, Options{Now: now, Wide: true}), message)
+
+	inbox.Status.WorkingState = `{"version":2,"behindSince":"2026-11-22T12:00:00Z"}`
+	must.Contain(t, show(t, inbox, Options{Now: now}), message)
 }
 
 func TestShow_OmitsEndedHold(t *testing.T) {
