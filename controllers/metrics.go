@@ -63,6 +63,7 @@ func snapshotOf(d *policy.Decision, now time.Time) *metrics.Snapshot {
 		}
 	}
 	snapshot.Pruning.BehindSince = d.State.BehindSince
+	snapshot.UndeclaredSince = d.State.UndeclaredSince
 	return snapshot
 }
 

@@ -74,6 +74,13 @@ func TestSnapshot_ReportsSinceWhenPruningIsBehind(t *testing.T) {
 	must.Equal(t, snapshotOf(&policy.Decision{Resource: resource}, now).Pruning.BehindSince, now.Add(-time.Hour))
 }
 
+func TestSnapshot_ReportsSinceWhenTransportIsUndeclared(t *testing.T) {
+	now := time.Now()
+	resource := policy.Load(&v1alpha1.MessagingInbox{})
+	resource.State.UndeclaredSince = now.Add(-time.Hour)
+	must.Equal(t, snapshotOf(&policy.Decision{Resource: resource}, now).UndeclaredSince, now.Add(-time.Hour))
+}
+
 func TestSnapshot_ReportsWhetherLastRunWasComplete(t *testing.T) {
 	for result, want := range map[v1alpha1.RunResult]bool{v1alpha1.RunDone: true, v1alpha1.RunTimeLimit: false} {
 		inbox := &v1alpha1.MessagingInbox{}

@@ -455,6 +455,36 @@ tests:
           kubectl inbox status -n shop orders -o wide
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningbehind
 
+- name: an undeclared transport alerts after a day, even if the manager restarts, and a declared gap does not
+  interval: 1m
+  input_series:
+  - series: messaginginbox_undeclared_records_since_timestamp_seconds{namespace="shop",name="orders",pod="old"}
+    values: 0x1200 stale
+  - series: messaginginbox_undeclared_records_since_timestamp_seconds{namespace="shop",name="orders",pod="new"}
+    values: _x1220 0x300
+  - series: messaginginbox_undeclared_records_since_timestamp_seconds{namespace="shop",name="corrected"}
+    values: 0x1380 stale
+  - series: messaginginbox_undeclared_records_since_timestamp_seconds{namespace="shop",name="recent"}
+    values: _x600 36000x900
+  - series: messaginginbox_condition_status{namespace="shop",name="batch",condition="CoverageComplete"}
+    values: 0x1500
+  alert_rule_test:
+  - alertname: InboxTransportUndeclared
+    eval_time: 24h10m
+    exp_alerts: []
+  - alertname: InboxTransportUndeclared
+    eval_time: 24h20m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, name: orders}
+      exp_annotations:
+        summary: Inbox shop/orders has records of an undeclared transport.
+        description: >-
+          For over a day, the table has had records of a transport that is not in spec.transports. The operator never
+          prunes them, and does not check that they are kept long enough.
+          For the transport's name, run:
+          kubectl inbox status -n shop orders
+        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxtransportundeclared
+
 - name: unreachable broker and database
   interval: 1m
   input_series:

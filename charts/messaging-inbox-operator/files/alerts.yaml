@@ -227,6 +227,24 @@ spec:
           For the cause, run:
           kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }} -o wide
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningbehind
+    - alert: InboxTransportUndeclared
+      # The day is in the expression, because a restart of the manager would reset a "for" of that length.
+      expr: |-
+        max by (cluster, namespace, exported_namespace, name) (
+          time() - messaginginbox_undeclared_records_since_timestamp_seconds > 86400
+        )
+      for: 15m
+      keep_firing_for: 10m
+      labels:
+        severity: warning
+      annotations:
+        summary: Inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} has records of an undeclared transport.
+        description: >-
+          For over a day, the table has had records of a transport that is not in spec.transports. The operator never
+          prunes them, and does not check that they are kept long enough.
+          For the transport's name, run:
+          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }}
+        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxtransportundeclared
     - alert: InboxProbeFails
       expr: |-
         max by (cluster, namespace, exported_namespace, name, transport) (messaginginbox_transport_observed == 0)

@@ -26,6 +26,7 @@ func fullSnapshot() *Snapshot {
 			DuplicatesAndRollbacks: new(int64(9)),
 		},
 		SchemaInspected: new(true),
+		UndeclaredSince: at,
 		PruneAfter:      new(194 * time.Hour), ApplicationPeriod: new(160 * time.Hour),
 		Required: new(30 * time.Hour),
 		Renewal: Renewal{
