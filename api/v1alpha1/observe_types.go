@@ -18,7 +18,7 @@ type ObserveSpec struct {
 	ClientCertificateSecretRef *ClientCertificateReference `json:"clientCertificateSecretRef,omitempty"`
 	// queue is the queue_name of a doctrine transport, the stream of a redis transport, or the queue
 	// of an amqp transport. Default: the value in the URL, or Symfony's default. A Redis stream that
-	// is scanned has no default: name it here or in the URL.
+	// is scanned may be named messages only here, because that is usually the work queue.
 	// +optional
 	// +kubebuilder:validation:MaxLength=255
 	Queue string `json:"queue,omitempty"`

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,14 +22,39 @@ func (discardLogger) Printf(context.Context, string, ...any) {}
 
 func init() { redis.SetLogger(discardLogger{}) }
 
+// defaultStream is the stream of a DSN that names none, and of the DSN in Symfony's recipe.
+const defaultStream = "messages"
+
 // StreamKeys returns a Redis transport's stream key, delayed set key and consumer group.
 func (t Target) StreamKeys() (stream, delayed, group string) {
-	stream = cmp.Or(t.Place.Queue, t.option("stream", "messages"))
+	stream = cmp.Or(t.Place.Queue, t.option("stream", defaultStream))
 	return stream, stream + "__queue", cmp.Or(t.Place.Group, t.option("group", "symfony"))
 }
 
-// NamesStream reports whether the spec or the DSN names the stream. If not, StreamKeys returns Symfony's default.
-func (t Target) NamesStream() bool { return t.Place.Queue != "" || t.option("stream", "") != "" }
+// AssumesDefaultStream reports whether the stream has Symfony's default name although the spec does not
+// state that name.
+func (t Target) AssumesDefaultStream() bool {
+	stream, _, _ := t.StreamKeys()
+	return stream == defaultStream && t.Place.Queue == ""
+}
+
+// Keyspace identifies the Redis database that holds the stream, without credentials: the broker's
+// address, the database number unless it is 0, and the name of a Sentinel-managed master.
+func (t Target) Keyspace() string {
+	selectors := url.Values{}
+	if database, err := t.databaseNumber(); err == nil && database != 0 {
+		selectors.Set("dbindex", strconv.Itoa(database))
+	}
+	if master := t.masterName(); master != "" {
+		selectors.Set("sentinel_master", master)
+	}
+	if len(selectors) == 0 {
+		return t.Broker()
+	}
+	return t.Broker() + "?" + selectors.Encode()
+}
+
+func (t Target) databaseNumber() (int, error) { return strconv.Atoi(t.option("dbindex", "0")) }
 
 // NewRedis returns a client for a single server, a Sentinel-managed master or a cluster. As in
 // Symfony, several hosts mean a cluster unless the DSN names a master. The client connects lazily,
@@ -38,7 +64,7 @@ func NewRedis(target Target) (redis.UniversalClient, error) {
 	if len(addresses) == 0 {
 		return nil, failed(ReasonInvalidURL, "the DSN names no host: expected redis://host:6379/stream/group")
 	}
-	database, err := strconv.Atoi(target.option("dbindex", "0"))
+	database, err := target.databaseNumber()
 	if err != nil {
 		return nil, failed(ReasonInvalidURL, "dbindex in the DSN is not a number")
 	}

@@ -118,3 +118,15 @@ func TestTarget_BrokerKeySeparatesNamespaces(t *testing.T) {
 		must.Equal(t, one.brokerKey() == other.brokerKey(), shared, url)
 	}
 }
+
+func TestTarget_Keyspace(t *testing.T) {
+	for url, want := range map[string]string{
+		"redis://mq:6379/failed":                                    "redis://mq:6379",
+		"redis://mq:6379/failed?dbindex=0":                          "redis://mq:6379",
+		"redis://app:hunter2@mq:6379/failed?dbindex=01&auth=secret": "redis://mq:6379?dbindex=1",
+		"redis://mq:26379/failed?sentinel_master=shop":              "redis://mq:26379?sentinel_master=shop",
+		"redis://mq:26379/failed?sentinel=shop&dbindex=2":           "redis://mq:26379?dbindex=2&sentinel_master=shop",
+	} {
+		must.Equal(t, must.Get(NewTarget("failed", redelivery.Redis, url, Place{})).Or(t).Keyspace(), want)
+	}
+}

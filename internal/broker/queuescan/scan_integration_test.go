@@ -194,16 +194,22 @@ func TestScan_ReportsMissingStreamAndContinues(t *testing.T) {
 
 func TestScan_RefusesToGuessStream(t *testing.T) {
 	_, client := newStream(t)
-	must.Succeed(t, client.XGroupCreateMkStream(t.Context(), "messages", "symfony", "0").Err())
+	entry := &redis.XAddArgs{Stream: "messages", Values: []any{"message", symfony.Entry(symfony.JSON("42"))}}
+	must.Succeed(t, client.XAdd(t.Context(), entry).Err())
 	server := "redis://" + client.Options().Addr
 	target := func(dsn string, place probe.Place) probe.Target {
 		return must.Get(probe.NewTarget("failed", redelivery.Redis, dsn, place)).Or(t)
 	}
 
-	must.Fail(t, scanError(t, target(server, probe.Place{})), "names no stream", "observe.queue")
-	mustScan(t, target(server, probe.Place{Queue: "messages"}))
-	mustScan(t, target(server+"/messages", probe.Place{}))
-	mustScan(t, target(server+"?stream=messages", probe.Place{}))
+	for _, dsn := range []string{server, server + "/messages", server + "/messages/symfony", server + "?stream=messages"} {
+		var ids []string
+		sources, err := Scan(t.Context(), []probe.Target{target(dsn, probe.Place{})}, func(m Message) error { ids = m.IDs; return nil })
+		must.Fail(t, err, "default stream messages", "observe.queue")
+		must.Equal(t, errors.As(err, new(*UnreadError)), false, "the scan has failed", dsn)
+		must.Equal(t, len(sources), 0, "complete sources", dsn)
+		must.EqualList(t, ids, []string{"42"})
+		mustScan(t, target(dsn, probe.Place{Queue: "messages"}))
+	}
 }
 
 func TestScan_FailsOnUnreadableQueue(t *testing.T) {

@@ -24,14 +24,6 @@ var errNoStream = errors.New("the stream does not exist")
 // message before it removes the old one, so a message that moves is seen at least once. The end of
 // the stream is read again for delayed messages that became due during the scan.
 func scanStream(ctx context.Context, target probe.Target, details bool, visit func(Message) error) (queuestate.Source, error) {
-	// Symfony's default stream is usually the work queue. It exists, so a scan of it would look
-	// complete, and permit deleting the records of the failed messages.
-	if !target.NamesStream() {
-		return queuestate.Source{}, &queuestate.Failure{
-			Reason:  errclass.ReasonInvalidURL,
-			Message: "the DSN names no stream: set observe.queue to the name of the transport's stream",
-		}
-	}
 	client, err := probe.NewRedis(target)
 	if err != nil {
 		return queuestate.Source{}, err
@@ -43,7 +35,7 @@ func scanStream(ctx context.Context, target probe.Target, details bool, visit fu
 	}
 
 	stream, delayed, _ := target.StreamKeys()
-	source := queuestate.Source{Name: "stream " + stream, Server: target.Broker()}
+	source := queuestate.Source{Name: "stream " + stream, Server: target.Keyspace()}
 	visitEntry := func(row, entry string) error {
 		m := Message{Source: source, Queue: target.Transport, Row: row, Created: probe.EntryTime(row)}
 		readEntry(entry).fill(&m, details)
@@ -60,6 +52,15 @@ func scanStream(ctx context.Context, target probe.Target, details bool, visit fu
 		return source, &queuestate.Failure{
 			Reason:  errclass.ReasonReadOnly,
 			Message: target.Broker() + " is a replica and may lack messages: point the URL at its master",
+		}
+	}
+	// Symfony's default stream is usually the work queue. It exists, so its scan would look complete,
+	// and permit deleting the records of the failed messages.
+	if err == nil && target.AssumesDefaultStream() {
+		return source, &queuestate.Failure{
+			Reason: errclass.ReasonInvalidURL,
+			Message: "the DSN selects Symfony's default stream " + stream + ", which is usually the work queue: " +
+				"set observe.queue to the name of the transport's stream",
 		}
 	}
 	if err == nil && next == "-" {

@@ -10,7 +10,7 @@ const serverSeparator = " at "
 type Source struct {
 	// Name is SCHEMA.TABLE for a Doctrine table, and "stream KEY" for a Redis stream.
 	Name string
-	// Server is the address of the database or broker. It is empty for a table of the inbox's database.
+	// Server identifies the PostgreSQL or Redis database. It is empty for a table of the inbox's database.
 	Server string
 }
 
