@@ -1,7 +1,10 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
+	"io"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -24,15 +27,20 @@ resources may then delete the records that it protected. Release a lease only if
 is gone and none of its messages can be redelivered. Only rows that have not been refreshed for
 25 hours are removed. "kubectl inbox acknowledge" does the same without database access.
 
-If ID is the manifest's own lease, and an earlier version of the manifest required a longer
-retention, the command lowers the lease to the present retention and restarts the hold. Do that
-only if the longer value was a mistake. The role then needs SELECT, INSERT and UPDATE.
+The manifest's own lease is never released. If an earlier version of the manifest required a
+longer retention, the command lowers the lease to the present retention and restarts the hold.
+Do that only if the longer value was a mistake. It refuses if a transport cannot be probed, so
+it needs the same variables as "inbox prune". The role then needs SELECT, INSERT and UPDATE.
+
+After a rollback, a lease can have rows that this version cannot parse, which stop all deletion.
+The command removes them once they are 25 hours old, even if the lease is live or the
+manifest's own. The readable rows of such a lease stay unchanged.
 
 "inbox check" and status.retention.otherLeases list the ids. The connection URL comes from the
 environment variable ` + databaseURLVariable + `; its role needs SELECT and DELETE.
 
-Exit code 0: the lease was removed or lowered. 1: there is no such lease, it is still being
-refreshed, or an error.`,
+Exit code 0: rows were removed, or the lease was lowered. 1: nothing was changed, unparsable rows
+remain, or an error.`,
 		Example: "  inbox release-lease 3f2a91bc07 -f inbox.yaml",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(command *cobra.Command, arguments []string) error {
@@ -44,24 +52,57 @@ refreshed, or an error.`,
 			if err != nil {
 				return err
 			}
-			env := environment(command)
-			retention, err := standalone.LowerLease(command.Context(), inbox, env, id)
-			if err != nil {
-				return err
-			}
-			if retention > 0 {
-				return printLine(command.OutOrStdout(), "Lowered lease %s to %s. The next run restarts the hold.",
-					id, display.WithDays(redelivery.RoundUp(retention)))
-			}
-			err = runner.ReleaseLease(command.Context(), runconfig.Contract(&inbox.Spec), env, id)
-			if err != nil {
-				return err
-			}
-			return printLine(command.OutOrStdout(), "Released lease %s.", id)
+			return releaseLease(command, inbox, id)
 		},
 	}
 	command.Flags().StringArrayVarP(&files, "filename", "f", nil, "a manifest that names the table, or - for standard input")
 	return command
+}
+
+func releaseLease(command *cobra.Command, inbox *v1alpha1.MessagingInbox, id string) error {
+	env := environment(command)
+	own := id == standalone.LeaseID(inbox)
+	removal, err := runner.ReleaseLease(command.Context(), runconfig.Contract(&inbox.Spec), env, id, own)
+	if err == nil {
+		return reportRemoval(command.OutOrStdout(), id, removal)
+	}
+	if !errors.Is(err, lease.ErrOwn) {
+		return err
+	}
+	retention, err := standalone.LowerLease(command.Context(), inbox, env)
+	if err != nil {
+		return err
+	}
+	return printLine(command.OutOrStdout(), "Lowered lease %s to %s. The next run restarts the hold.",
+		id, display.WithDays(redelivery.RoundUp(retention)))
+}
+
+// reportRemoval prints which rows were removed. It fails if unparsable rows remain.
+func reportRemoval(out io.Writer, id string, removal lease.Removal) error {
+	var sentences []string
+	if len(removal.Unparsable) > 0 {
+		rows := display.Count(len(removal.Unparsable), "unparsable row")
+		sentences = append(sentences, fmt.Sprintf("Removed %s of lease %s.", rows, id))
+	}
+	released := len(removal.Released) > 0
+	switch {
+	case released && removal.Partial:
+		sentences = append(sentences, fmt.Sprintf("Released lease %s only for the transports that it no longer covers.", id))
+	case released:
+		sentences = append(sentences, fmt.Sprintf("Released lease %s.", id))
+	case len(removal.Unparsable) > 0 && removal.Partial:
+		sentences = append(sentences, "Its readable rows stay.")
+	}
+	if len(sentences) > 0 {
+		if err := printLine(out, "%s", strings.Join(sentences, " ")); err != nil {
+			return err
+		}
+	}
+	if removal.RecentUnparsable > 0 {
+		return fmt.Errorf("lease %s keeps %s from the last 25 hours; try again 25 hours after the newer version has stopped",
+			id, display.Count(removal.RecentUnparsable, "unparsable row"))
+	}
+	return nil
 }
 
 func addLeaseFlag(command *cobra.Command, id *string) {

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -183,6 +184,58 @@ func TestPrune_NamesCommandThatReleasesLeaseOfTrial(t *testing.T) {
 	}
 }
 
+func leaseRows(t *testing.T, url string) []string {
+	t.Helper()
+	return pgtest.Values[string](t, pgtest.Connect(t, url),
+		"SELECT message_id FROM messenger_inbox WHERE consumer = $1 ORDER BY 1", lease.TransportName)
+}
+
+func TestReleaseLease_KeepsOwnLeaseAfterPause(t *testing.T) {
+	t.Parallel()
+	url, file := newApplication(t), writeManifest(t, withFailureQueue(inInboxDatabase))
+	finish(t, command(url, "prune", "-f", file), nil).must(t, exitDone)
+	ageLeases(t, url, 30*time.Hour)
+	rows := leaseRows(t, url)
+	finish(t, command(url, "release-lease", rows[0][:10], "-f", file), nil).must(t, exitFailure, "is unchanged", "this manifest's own")
+	must.EqualList(t, leaseRows(t, url), rows)
+}
+
+func TestReleaseLease_DoesNotLowerAfterFailedProbe(t *testing.T) {
+	t.Parallel()
+	const spec = "discardsFailedMessages: true, retention: {applicationPeriod: 365d}, " +
+		"transports: [{name: orders, type: redis, observe: {secretRef: {name: redis}, queue: orders}}], "
+	const unreachable = "INBOX_QUEUE_ORDERS_URL=redis://127.0.0.1:1"
+	url := newExpiredInbox(t, 10)
+	pruneWith(t, url, spec+"redelivery: {maxDowntime: 300h}", unreachable).must(t, exitDone)
+	rows := leaseRows(t, url)
+	release := command(url, "release-lease", rows[0][:10], "-f", writeManifest(t, spec))
+	release.Env = append(release.Env, unreachable)
+	finish(t, release, nil).must(t, exitFailure, "is unchanged", `"orders" cannot be probed`)
+	must.EqualList(t, leaseRows(t, url), rows)
+}
+
+func TestReleaseLease_RemovesUnparsableRowsAfterRollback(t *testing.T) {
+	t.Parallel()
+	url, file := newApplication(t), writeManifest(t, withFailureQueue(inInboxDatabase))
+	run := func(arguments ...string) outcome { return finish(t, command(url, arguments...), nil) }
+	run("prune", "-f", file).must(t, exitDone)
+	id := leaseRows(t, url)[0][:10]
+	pgtest.ExecuteAt(t, url, "INSERT INTO messenger_inbox VALUES ('messaginginbox.lease', '"+id+" claim future=1 #a', now())")
+	release := leaseCommand(t, run("prune", "--quiet", "-f", file).must(t, exitRefused).stderr)
+	must.EqualList(t, release, []string{"release-lease", id, "-f", file})
+	run(release...).must(t, exitFailure, "keeps 1 unparsable row")
+
+	ageLeases(t, url, 26*time.Hour)
+	readable := slices.DeleteFunc(leaseRows(t, url), func(row string) bool { return strings.Contains(row, "future") })
+	pgtest.ExecuteAt(t, url, "CREATE RULE keep AS ON DELETE TO messenger_inbox DO INSTEAD NOTHING")
+	run(release...).must(t, exitFailure, "discards the DELETE")
+	pgtest.ExecuteAt(t, url, "DROP RULE keep ON messenger_inbox")
+	run(release...).must(t, exitDone, "Removed 1 unparsable row", "Its readable rows stay")
+	must.EqualList(t, leaseRows(t, url), readable)
+	run("prune", "-f", file).must(t, exitDone)
+	mustHaveRecords(t, url, 1, 1)
+}
+
 func TestReleaseLease_CorrectsTypoInFirstRun(t *testing.T) {
 	t.Parallel()
 	const rabbitMQ = "transports: [{name: orders, type: amqp, failureTransport: failed}, {name: failed, type: doctrine, inbox: false}], "
@@ -196,7 +249,7 @@ func TestReleaseLease_CorrectsTypoInFirstRun(t *testing.T) {
 	must.EqualList(t, leaseCommand(t, run("check", "-f", file).must(t, exitDone, "PreviousRetention").stdout), release)
 
 	run(release...).must(t, exitDone, "Lowered lease")
-	run(release...).must(t, exitFailure, "still being refreshed")
+	run(release...).must(t, exitFailure, "is unchanged", "this manifest's own")
 	run("prune", "-f", file).must(t, exitDone, "Deletion is on hold")
 	mustHaveRecords(t, url, 1000, 1)
 	for range 3 { // The hold lasts almost 40 hours, plus the longest pause between two runs.

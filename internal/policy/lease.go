@@ -197,12 +197,15 @@ func (e *evaluation) updateOtherLeases() {
 		}
 		e.State.BlockingLease = verdict.Blocking
 		e.State.LeasesUnreadable = verdict.Unreadable
+		e.State.UnreadableLease = verdict.UnreadableID
 		e.Status.Retention.OtherLeases = otherLeases(verdict)
 		if verdict.SafeCutoff.Before(leases.Now.Add(-deletion.Retention)) {
 			e.pruning.HeldBy = verdict.HeldBy
 		}
 	}
-	e.pruning.LeaseUnreadable = lease.Verdict{Unreadable: e.State.LeasesUnreadable}.Refusal(deletion)
+	if e.State.LeasesUnreadable {
+		e.pruning.LeaseUnreadable = lease.UnreadableRefusal(e.State.UnreadableLease, e.manifestArgument())
+	}
 	if l := e.State.BlockingLease; l != nil && l.ID != deletion.ID {
 		e.pruning.LeaseUnbounded = lease.Verdict{Blocking: l}.Refusal(deletion)
 	}

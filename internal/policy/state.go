@@ -64,6 +64,8 @@ type State struct {
 	// BlockingLease and LeasesUnreadable are the result of the last successful read of the leases.
 	BlockingLease    *lease.Lease `json:"blockingLease,omitempty"`
 	LeasesUnreadable bool         `json:"leasesUnreadable,omitempty"`
+	// UnreadableLease is the lease.Verdict.UnreadableID of that read.
+	UnreadableLease string `json:"unreadableLease,omitempty"`
 	// QueueTables counts the last known SchemaFacts.QueueTables, except those with scan: false.
 	QueueTables int `json:"queueTables,omitempty"`
 	// BehindSince is the time since which pruning has been behind, or zero. See updateBehind.

@@ -82,6 +82,7 @@ func TestState_RoundTrips(t *testing.T) {
 		Brokers:          map[string]*ObservedSettings{"orders": {Heartbeat: &metav1.Duration{}, KeepsHandled: true}},
 		BlockingLease:    &lease.Lease{ID: "b", Retention: lease.Unbounded, Expires: at},
 		LeasesUnreadable: true,
+		UnreadableLease:  "0123456789",
 		PruneJobs:        JobSequence{Created: 2, Recorded: 1},
 	}
 	r.save()

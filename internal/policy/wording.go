@@ -59,8 +59,11 @@ func (r *Resource) releaseCommand(leaseID, warningID string) string {
 	if r.wording().canAcknowledge {
 		return r.acknowledgeCommand(warningID)
 	}
-	return fmt.Sprintf("inbox release-lease %s -f %s", leaseID, shellWord(cmp.Or(r.manifestFile, "FILE")))
+	return fmt.Sprintf("inbox release-lease %s -f %s", leaseID, r.manifestArgument())
 }
+
+// manifestArgument returns the value of -f in a command, or a placeholder if the file is unknown.
+func (r *Resource) manifestArgument() string { return shellWord(cmp.Or(r.manifestFile, "FILE")) }
 
 var plainWord = regexp.MustCompile(`^[\w./-]+$`)
 

@@ -88,17 +88,28 @@ func leaseWarnings(decision *policy.Decision, leases *lease.Set) (messages []str
 	return messages
 }
 
+// LeaseID returns the id of the lease that runs of the manifest write.
+func LeaseID(inbox *v1alpha1.MessagingInbox) string { return lease.ID(inbox.Namespace, inbox.Name) }
+
 // LowerLease replaces the longer retention of an earlier version of a manifest with the present one, and
-// restarts the hold. It returns the new retention. It returns 0 and writes nothing unless id is the
-// manifest's own lease and has such a retention.
-func LowerLease(ctx context.Context, inbox *v1alpha1.MessagingInbox, env runconfig.Env, id string) (time.Duration, error) {
-	if id != lease.ID(inbox.Namespace, inbox.Name) {
-		return 0, nil
-	}
+// restarts the hold. It returns the new retention. If it changes nothing, it returns an error.
+func LowerLease(ctx context.Context, inbox *v1alpha1.MessagingInbox, env runconfig.Env) (time.Duration, error) {
+	id := LeaseID(inbox)
 	o := gather(ctx, inbox, env, false)
 	claim := evaluate(o).PublishLease
-	if claim == nil || o.Facts.Leases.Current.PreviousRetention(*claim) == nil {
-		return 0, nil
+	if claim == nil {
+		return 0, fmt.Errorf("lease %s is unchanged, because the table or its leases cannot be used; run inbox check to see why", id)
+	}
+	if o.Facts.Leases.Current.PreviousRetention(*claim) == nil {
+		return 0, fmt.Errorf("lease %s is unchanged: it is this manifest's own, which can only be lowered, "+
+			"and it has no longer retention than the manifest requires. If that retention is wrong, correct the manifest first", id)
+	}
+	// The longer retention may stem from a broker's setting, which a failed probe does not see.
+	for _, result := range o.Facts.Probes {
+		if result.Failure != nil {
+			return 0, fmt.Errorf("lease %s is unchanged, because transport %q cannot be probed and may require the longer retention: %s",
+				id, result.Transport, result.Failure.Message)
+		}
 	}
 	if claim.Provisional {
 		return 0, fmt.Errorf("lease %s is unchanged, because a broker's settings are unknown; run inbox check to see which", id)

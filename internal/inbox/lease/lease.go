@@ -62,7 +62,14 @@ type Set struct {
 	// its row. They are the parameter of the condition that leasetable.Table.Changed returns.
 	RowIDs []string
 
-	rows []row
+	rows       []row
+	unparsable []unparsableRow
+}
+
+// unparsableRow is a row that starts with a lease id, but that this version cannot parse.
+type unparsableRow struct {
+	id, lease string
+	written   time.Time
 }
 
 const (
@@ -77,11 +84,25 @@ func (s *Set) Add(id string, written time.Time) {
 	s.RowIDs = append(s.RowIDs, id)
 	if r, ok := parseRow(id, written); ok {
 		s.rows = append(s.rows, r)
+		return
+	}
+	if lease, _, _ := strings.Cut(id, " "); ValidID(lease) {
+		s.unparsable = append(s.unparsable, unparsableRow{id: id, lease: lease, written: written})
 	}
 }
 
 // unreadable reports whether the table has a row that could not be parsed, or too many rows.
 func (s Set) unreadable() bool { return len(s.RowIDs) > len(s.rows) || len(s.RowIDs) > MaxRows }
+
+// unreadableID returns the lowest id of a lease that has an unparsable row, or "".
+func (s Set) unreadableID() (lowest string) {
+	for _, r := range s.unparsable {
+		if lowest == "" || r.lease < lowest {
+			lowest = r.lease
+		}
+	}
+	return lowest
+}
 
 // expired reports whether a row has outlived its last write by its lifetime.
 func (s Set) expired(r row) bool { return !s.Now.Before(r.expires()) }

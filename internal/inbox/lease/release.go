@@ -14,6 +14,8 @@ var (
 	ErrNoLease = errors.New("no such lease")
 	// ErrRefreshed reports that a lease cannot be released, because its resource still writes it.
 	ErrRefreshed = errors.New("the lease is still being refreshed")
+	// ErrOwn reports that a lease cannot be released, because it belongs to the manifest that asks.
+	ErrOwn = errors.New("the lease is the manifest's own")
 )
 
 // Abandoned describes the rows of a lease that are no longer refreshed.
@@ -29,7 +31,9 @@ type Abandoned struct {
 }
 
 // fresh reports whether a row was written within abandonedAfter.
-func (s Set) fresh(r row) bool { return s.Now.Sub(r.written) <= abandonedAfter }
+func (s Set) fresh(r row) bool { return s.recent(r.written) }
+
+func (s Set) recent(written time.Time) bool { return s.Now.Sub(written) <= abandonedAfter }
 
 // staleRows returns the rows that may be released: all rows of a lease that nothing writes any more,
 // and the claims of transports that a live resource no longer covers. A lease that only runs
@@ -44,6 +48,11 @@ func (s Set) staleRows() (stale []row) {
 		live[r.lease] = true
 		if r.kind == kindClaim {
 			published[r.lease] = true
+		}
+	}
+	for _, r := range s.unparsable {
+		if s.recent(r.written) { // A newer version writes the lease.
+			live[r.lease] = true
 		}
 	}
 	for _, r := range s.rows {
@@ -114,4 +123,49 @@ func (s Set) Release(id string, refreshed time.Time) (rowIDs []string, err error
 		return nil, ErrRefreshed
 	}
 	return a.rowIDs, nil
+}
+
+// Removal lists the rows of a lease that a person may remove.
+type Removal struct {
+	// Unparsable are the message ids of the unparsable rows that are no longer refreshed.
+	Unparsable []string
+	// RecentUnparsable counts the other unparsable rows, which stay.
+	RecentUnparsable int
+	// Released are the message ids of the readable rows that are no longer refreshed.
+	Released []string
+	// Partial reports that readable rows stay.
+	Partial bool
+}
+
+// Removal is like Release, but includes unparsable rows. own reports that the lease belongs to the
+// manifest that asks: its messages can still be redelivered, however long its runs have paused. Removal
+// returns ErrNoLease, ErrOwn or ErrRefreshed only for a lease without unparsable rows.
+func (s Set) Removal(id string, own bool) (Removal, error) {
+	var removal Removal
+	for _, r := range s.unparsable {
+		switch {
+		case r.lease != id:
+		case s.recent(r.written):
+			removal.RecentUnparsable++
+		default:
+			removal.Unparsable = append(removal.Unparsable, r.id)
+		}
+	}
+	readable := s.countRows(id)
+	stale, err := s.Release(id, time.Time{})
+	if own && readable > 0 {
+		stale, err = nil, ErrOwn
+	}
+
+	hasUnparsable := len(removal.Unparsable) > 0 || removal.RecentUnparsable > 0
+	if !hasUnparsable {
+		return Removal{Released: stale, Partial: len(stale) < readable}, err
+	}
+	// The person may only want to end a rollback, so a live lease keeps all its readable rows.
+	live := len(stale) < readable || removal.RecentUnparsable > 0
+	if !live {
+		removal.Released = stale
+	}
+	removal.Partial = len(removal.Released) < readable
+	return removal, nil
 }

@@ -2,6 +2,7 @@ package lease
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -69,4 +70,49 @@ func TestRelease_RefusesLeaseThatIsStillWritten(t *testing.T) {
 		must.Equal(t, errors.Is(err, test.want), true, name, err)
 		must.Equal(t, slices.Contains(rowIDs, r.id()), test.want == nil, name)
 	}
+}
+
+func TestRemoval_KeepsReadableRowsOfLiveOrOwnLease(t *testing.T) {
+	const fresh, stale = 25 * time.Hour, 25*time.Hour + time.Second
+	type result struct {
+		unparsable, recent, released int
+		partial                      bool
+		err                          error
+	}
+	type ages = []time.Duration
+	for name, test := range map[string]struct {
+		readable, unparsable ages
+		own                  bool
+		want                 result
+	}{
+		"abandoned":                {readable: ages{stale}, want: result{released: 1}},
+		"dropped transport":        {readable: ages{stale, fresh}, want: result{released: 1, partial: true}},
+		"own after a pause":        {readable: ages{stale}, own: true, want: result{partial: true, err: ErrOwn}},
+		"no rows":                  {own: true, want: result{err: ErrNoLease}},
+		"only unparsable":          {unparsable: ages{stale}, want: result{unparsable: 1}},
+		"abandoned and unparsable": {readable: ages{stale}, unparsable: ages{stale}, want: result{unparsable: 1, released: 1}},
+		"live and unparsable":      {readable: ages{stale, fresh}, unparsable: ages{stale}, want: result{unparsable: 1, partial: true}},
+		"own and unparsable":       {readable: ages{stale}, unparsable: ages{stale}, own: true, want: result{unparsable: 1, partial: true}},
+		"newer version is live": {
+			readable: ages{stale}, unparsable: ages{stale, fresh}, want: result{unparsable: 1, recent: 1, partial: true},
+		},
+	} {
+		set := Set{Now: noon}
+		set.Add(third+" future #a", noon.Add(-stale))
+		for i, age := range test.readable {
+			set.Add(retentionRow(other, fmt.Sprint("transport", i), week, "").id(), noon.Add(-age))
+		}
+		for i, age := range test.unparsable {
+			set.Add(fmt.Sprint(other, " claim future=1 #", i), noon.Add(-age))
+		}
+		r, err := set.Removal(other, test.own)
+		must.Equal(t, result{len(r.Unparsable), r.RecentUnparsable, len(r.Released), r.Partial, err}, test.want, name)
+	}
+}
+
+func TestRelease_RefusesLeaseThatNewerVersionWrites(t *testing.T) {
+	set := setOf(2*day, onOrders(other, week))
+	set.Add(other+" claim future=1 #a", noon)
+	_, err := set.Release(other, time.Time{})
+	must.Equal(t, errors.Is(err, ErrRefreshed), true, err)
 }

@@ -21,6 +21,8 @@ type Deletion struct {
 type Verdict struct {
 	// Unreadable reports rows that this version cannot parse, or more rows than it reads.
 	Unreadable bool
+	// UnreadableID is the id of a lease with such a row. It is empty if no such row starts with an id.
+	UnreadableID string
 	// Blocking is the longest lease that requires more than the retention, or nil. It postpones
 	// deletion, or forbids it if it is Unbounded. It may be the caller's own lease, as when the
 	// resource's window has grown since the run was configured.
@@ -41,7 +43,7 @@ func (s Set) Evaluate(d Deletion) Verdict { return s.evaluate(d, s.rows) }
 
 // evaluate compares a deletion with the claims among rows.
 func (s Set) evaluate(d Deletion, rows []row) Verdict {
-	v := Verdict{Unreadable: s.unreadable()}
+	v := Verdict{Unreadable: s.unreadable(), UnreadableID: s.unreadableID()}
 	deleted := map[string]bool{}
 	for _, name := range d.Transports {
 		deleted[RowName(name)] = true
@@ -114,8 +116,7 @@ func (v Verdict) Refusal(d Deletion) string {
 	l := v.Blocking
 	switch {
 	case v.Unreadable:
-		return fmt.Sprintf("The table has rows under the transport name %s that this version cannot read. "+
-			"Upgrade to the newest operator version that uses this table.", TransportName)
+		return UnreadableRefusal(v.UnreadableID, "FILE")
 	case l == nil || l.Retention != Unbounded:
 		return ""
 	case l.ID == d.ID:
@@ -126,4 +127,15 @@ func (v Verdict) Refusal(d Deletion) string {
 			"transport. If that resource still exists, fix its RetentionSafe; otherwise see the warning AbandonedLease, "+
 			"which appears 25 hours after the lease's last refresh.", l.ID, l.Expires.UTC().Format(time.RFC3339))
 	}
+}
+
+// UnreadableRefusal explains an unreadable Verdict. id is its UnreadableID, and manifest is the file
+// name for the command.
+func UnreadableRefusal(id, manifest string) string {
+	const fact = "The table has rows under the transport name " + TransportName + " that this version cannot read. "
+	if id == "" {
+		return fact + "Upgrade to the newest operator version that uses this table."
+	}
+	return fact + fmt.Sprintf("If a newer version still uses this table, upgrade to it. If it was rolled back, "+
+		"run inbox release-lease %s -f %s once the rows are 25 hours old. That also releases the lease if it is abandoned.", id, manifest)
 }

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -50,10 +51,16 @@ VALUES ('` + lease.TransportName + `', $1::text, {now})`
 	updateRow = `
 UPDATE {table} SET "message_id" = $1::text, "handled_at" = {now}
 WHERE ` + isLease + ` AND "message_id" = $2::text`
+	// deleteRows truncates the ids as selectRows does.
+	deleteRows = `DELETE FROM {table} WHERE ` + isLease + ` AND left(` + rowID + `, $2) = ANY ($1::text[])`
 )
 
 // ErrSwallowed reports that a lease was written without an error, but is not in the table.
 var ErrSwallowed = errors.New("a trigger or rule discards the INSERT or UPDATE of rows with the transport name " +
+	lease.TransportName + ": exempt these rows from it")
+
+// errDeleteSwallowed reports that lease rows were deleted without an error, but are still in the table.
+var errDeleteSwallowed = errors.New("a trigger, rule or policy discards the DELETE of rows with the transport name " +
 	lease.TransportName + ": exempt these rows from it")
 
 // Table reads and writes the leases of an inbox table.
@@ -166,11 +173,45 @@ func (t Table) Release(ctx context.Context, db postgres.Beginner, id string, ref
 			return err
 		}
 		rowIDs, err := set.Release(id, refreshed)
-		if err == nil {
-			_, err = tx.Exec(ctx, t.sql(`DELETE FROM {table} WHERE `+fmt.Sprintf(t.OneOf(), 1)), rowIDs)
+		if err != nil {
+			return err
 		}
-		return err
+		return t.delete(ctx, tx, rowIDs)
 	})
+}
+
+// Remove deletes the rows that lease.Set.Removal names, or returns its error. It needs SELECT, and DELETE
+// if there are such rows.
+func (t Table) Remove(ctx context.Context, db postgres.Beginner, id string, own bool) (removal lease.Removal, err error) {
+	err = locked(ctx, db, id, func(tx pgx.Tx) error {
+		set, txErr := t.read(ctx, tx)
+		if txErr != nil {
+			return txErr
+		}
+		if removal, txErr = set.Removal(id, own); txErr != nil {
+			return txErr
+		}
+		return t.delete(ctx, tx, slices.Concat(removal.Unparsable, removal.Released))
+	})
+	return removal, err
+}
+
+// delete removes lease rows, and reads the table again to detect a trigger or rule that kept them.
+func (t Table) delete(ctx context.Context, tx pgx.Tx, rowIDs []string) error {
+	if len(rowIDs) == 0 {
+		return nil
+	}
+	if _, err := tx.Exec(ctx, t.sql(deleteRows), rowIDs, lease.MaxIDLength+1); err != nil {
+		return err
+	}
+	set, err := t.read(ctx, tx)
+	if err != nil {
+		return err
+	}
+	if slices.ContainsFunc(rowIDs, func(id string) bool { return slices.Contains(set.RowIDs, id) }) {
+		return errDeleteSwallowed
+	}
+	return nil
 }
 
 // write reads the current leases, passes them to change, and stores the rows that change returns. It

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"github.com/messaginginbox/operator/internal/inbox/leasetable"
 
@@ -63,32 +62,33 @@ func withTable(
 	return dbschema.Compare(table, observed), nil
 }
 
-// ReleaseLease removes an abandoned retention lease from the table. A missing lease is an error.
-func ReleaseLease(ctx context.Context, table dbschema.Contract, env runconfig.Connections, id string) error {
+// ReleaseLease removes the rows that lease.Set.Removal names. A missing lease is an error. It returns
+// lease.ErrOwn unchanged.
+func ReleaseLease(ctx context.Context, table dbschema.Contract, env runconfig.Connections, id string, own bool) (lease.Removal, error) {
+	var removal lease.Removal
 	table, err := ResolveSchema(ctx, table, env)
 	if err != nil {
-		return err
+		return removal, err
 	}
 	limits := postgres.Limits{ApplicationName: "messaging-inbox release-lease", ResponseTimeout: postgres.QueryTimeout}
 	conn, err := connect(ctx, env, limits)
 	if err != nil {
-		return err
+		return removal, err
 	}
 	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }() // No transaction is open.
 	observed, err := dbschema.Inspect(ctx, conn, table)
 	if err == nil {
-		err = leasetable.New(table, observed).Release(ctx, conn, id, time.Time{})
+		removal, err = leasetable.New(table, observed).Remove(ctx, conn, id, own)
 	}
 	switch {
+	case err == nil, errors.Is(err, lease.ErrOwn):
+		return removal, err
 	case errors.Is(err, lease.ErrNoLease):
-		return fmt.Errorf("%s.%s has no lease %s; run inbox check to list the leases", table.Schema, table.Table, id)
+		return removal, fmt.Errorf("%s.%s has no lease %s; run inbox check to list the leases", table.Schema, table.Table, id)
 	case errors.Is(err, lease.ErrRefreshed):
-		return fmt.Errorf("lease %s is still being refreshed; delete its MessagingInbox and try again after 25 hours. "+
-			"To lower this manifest's own lease, correct the manifest first", id)
-	case err != nil:
-		return errors.New(dbschema.Classify(err).Message)
+		return removal, fmt.Errorf("lease %s is still being refreshed; delete its MessagingInbox and try again after 25 hours", id)
 	default:
-		return nil
+		return removal, errors.New(dbschema.Classify(err).Message)
 	}
 }
 
