@@ -123,7 +123,8 @@ type Transport struct {
 	// transport then needs redelivery.maxAge. By default, pruning runs scan a doctrine transport, and a
 	// redis transport with observe.secretRef, and renew the records of the waiting messages. A
 	// doctrine transport is expected in the table messenger_messages of the inbox's database. If it
-	// is elsewhere, set observe. Runs also scan each other queue table of the inbox's schema, unless scan is false for it.
+	// is elsewhere, set observe. Runs also scan each other queue table of the inbox's schema, and each
+	// table that observe.table names without observe.secretRef, unless scan is false for it.
 	// +optional
 	Scan *bool `json:"scan,omitempty"`
 

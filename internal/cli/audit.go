@@ -15,6 +15,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/inbox/audit"
 	"github.com/messaginginbox/operator/internal/policy"
@@ -168,6 +169,7 @@ func (a *auditFlags) options(env runconfig.Env) (audit.Options, error) {
 	if len(config.Prune.Queues) > 0 {
 		options.Targets = func(pools *postgres.Pools) ([]probe.Target, error) { return runner.ScanTargets(config, env, pools) }
 	}
+	options.Named = policy.NamedTables(&inbox.Spec)
 	options.FailureQueues = append(options.FailureQueues, failureQueues(&inbox.Spec)...)
 	for i := range inbox.Spec.Transports {
 		transport := &inbox.Spec.Transports[i]
@@ -223,11 +225,15 @@ func reportOmissions(command *cobra.Command, r audit.Report) error {
 	return nil
 }
 
-// skippedTables returns a line for each copy of a queue table that the audit did not read.
+// skippedTables returns a line for each copy of a queue table that the audit did not read, and for
+// each declared table that does not exist.
 func skippedTables(r audit.Report) (lines []string) {
 	for _, table := range r.SkippedTables {
 		lines = append(lines, fmt.Sprintf("Skipped: %s looks like a copy, because its id has no default. "+
 			"If its rows will be moved back into a queue, declare it in the manifest.", display.OneLine(table)))
+	}
+	for _, table := range r.MissingTables {
+		lines = append(lines, "Skipped: "+queuescan.MissingTableWarning(table))
 	}
 	return lines
 }

@@ -41,11 +41,12 @@ func (o *Observer) SetTable(ctx context.Context, table dbschema.Observed) {
 	facts.TableID = o.tableID()
 	var catalogFailure *errclass.Failure
 	if table.Exists { // The queue tables decide which privileges the role needs.
-		found, err := queuescan.FindTables(ctx, o.DB, o.Contract.Schema, "")
+		found, err := queuescan.FindTables(ctx, o.DB, o.Contract.Schema, "", policy.NamedTables(&o.Inbox.Spec))
 		catalogFailure = Failure(err)
 		if err == nil {
 			_, declared := policy.DoctrineTables(&o.Inbox.Spec, o.Contract.Schema)
 			facts.QueueTables = new(found.ToScan(declared))
+			facts.MissingTables = found.Missing
 		}
 	}
 	if facts.Met {

@@ -92,8 +92,10 @@ type SchemaFacts struct {
 	// Renewable is true if the table is an inbox that can be written, even if it has violations.
 	Renewable bool
 	// QueueTables are the tables of the inbox's schema that Symfony can use as a queue or the spec declares as
-	// one, as SCHEMA.NAME. It is nil if the catalog was not read.
+	// one, and the NamedTables that exist, as SCHEMA.NAME. It is nil if the catalog was not read.
 	QueueTables *[]string
+	// MissingTables are the NamedTables that do not exist.
+	MissingTables []string
 	// Plan is the pending migration, or nil.
 	Plan *v1alpha1.PlanStatus
 	// Building describes the Job that is applying the plan, or is empty.

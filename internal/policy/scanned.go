@@ -88,7 +88,7 @@ func Renews(spec *v1alpha1.MessagingInboxSpec, queueTables int) bool {
 	return scansDeclaredQueues || scansFoundTables
 }
 
-// CountQueueTables counts the queue tables that were found in the schema, except those with scan: false.
+// CountQueueTables counts the queue tables that were found in the catalog, except those with scan: false.
 func CountQueueTables(spec *v1alpha1.MessagingInboxSpec, schema string, found []string) int {
 	excluded, _ := DoctrineTables(spec, schema)
 	return len(slices.DeleteFunc(slices.Clone(found), func(table string) bool { return slices.Contains(excluded, table) }))
@@ -123,11 +123,29 @@ func DoctrineTables(spec *v1alpha1.MessagingInboxSpec, schema string) (excluded,
 	return excluded, work
 }
 
+// NamedTables returns the values of observe.table on the inbox's connection, as written. Runs scan these
+// tables in any schema. It omits transports with scan: false, and the tables of ScannedTransports.
+func NamedTables(spec *v1alpha1.MessagingInboxSpec) (names []string) {
+	for i := range spec.Transports {
+		t := &spec.Transports[i]
+		if !namesTable(t) || hasOwnURL(t) || !canScan(t) || isInScannedTable(spec, t) {
+			continue
+		}
+		if name := string(t.Observe.Table); !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+func namesTable(t *v1alpha1.Transport) bool {
+	return t.Type == v1alpha1.TransportDoctrine && t.Observe != nil && t.Observe.Table != ""
+}
+
 // OnlyExcludesTable reports whether a transport is declared only to keep scans away from a table, such as a
 // backup copy.
 func OnlyExcludesTable(spec *v1alpha1.MessagingInboxSpec, t *v1alpha1.Transport) bool {
-	namesTable := t.Type == v1alpha1.TransportDoctrine && t.Observe != nil && t.Observe.Table != ""
-	if !namesTable || canScan(t) {
+	if !namesTable(t) || canScan(t) {
 		return false
 	}
 	carriesMessages := t.Inbox || t.FailureTransport != "" || auxiliaryTransports(spec)[t.Name]

@@ -98,3 +98,13 @@ func TestRequirement_HasNoSnapshotOfTransportWithoutScan(t *testing.T) {
 	must.Equal(t, Requirement(declared(t, ordinary)).Scans.OneSnapshot, true)
 	must.Equal(t, Requirement(declared(t, unscanned)).Scans.OneSnapshot, false)
 }
+
+func TestNamedTables_ListsOtherScannedTablesOfInboxConnection(t *testing.T) {
+	spec := declared(t, "transports: [{name: orders, type: doctrine, failureTransport: failed}, "+
+		"{name: failed, type: doctrine, inbox: false, observe: {table: queues.failed}}, "+
+		"{name: a, type: doctrine, inbox: false, observe: {table: archive.parked}}, "+
+		"{name: b, type: doctrine, observe: {table: mails}}, {name: c, type: doctrine, observe: {table: mails}}, "+
+		"{name: d, type: doctrine, inbox: false, scan: false, observe: {table: backup}}, "+
+		"{name: e, type: doctrine, observe: {table: legacy, secretRef: {name: legacy}}}]")
+	must.EqualList(t, NamedTables(spec), []string{"archive.parked", "mails"})
+}

@@ -23,7 +23,7 @@ type Renewal struct {
 	// It must not use the run's connection.
 	Scan func(ctx context.Context, visit func(queuescan.Message) error) ([]queuestate.Source, error)
 	// ScanUndeclared is called after Scan, for the queue tables that are not among the sources that Scan
-	// has read, like queuescan.ScanSchema. It may be nil.
+	// has read, like queuescan.ScanOtherTables. It may be nil.
 	ScanUndeclared func(ctx context.Context, read []string, visit func(queuescan.Message) error) ([]queuestate.Source, error)
 	// Policy turns complete scans into a safe cutoff.
 	Policy redelivery.RenewalPolicy
@@ -48,7 +48,7 @@ type ScanReport struct {
 	// Problem says why the scan is incomplete. If empty, the scan is complete.
 	Problem string `json:"problem,omitempty"`
 	// UnreadableMessagesAndSources counts the messages whose ids could not be read, the missing streams and
-	// the undeclared tables that could not be read. It is 0 unless these are the scan's only problem.
+	// the other tables that could not be read. It is 0 unless these are the scan's only problem.
 	UnreadableMessagesAndSources int64 `json:"unreadable,omitempty"`
 	// FirstUnreadable names the first such stream or table, or else the row and the queue of the first such message.
 	FirstUnreadable string `json:"firstUnreadable,omitempty"`
@@ -89,7 +89,7 @@ type renewer struct {
 
 	// Each of these makes the scan partly unreadable.
 	unreadableMessages unreadableMessages
-	unreadableSources  queuescan.UnreadError // missing streams, and undeclared tables that cannot be read
+	unreadableSources  queuescan.UnreadError // missing streams, and other tables that cannot be read
 
 	// These affect only the safe cutoff; see redelivery.Scan.
 	exceedsMaxAge        bool          // a message is older than Renewal.MaxAge
@@ -184,7 +184,7 @@ func (n *renewer) scanDeclared(ctx, reading context.Context) {
 	}))
 }
 
-// scanUndeclared reads the other queue tables of the inbox's schema.
+// scanUndeclared reads the other queue tables of the inbox's schema, and those that observe.table names.
 func (n *renewer) scanUndeclared(ctx, reading context.Context) {
 	if n.options.Renewal.ScanUndeclared == nil {
 		return

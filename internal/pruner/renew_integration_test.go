@@ -65,7 +65,8 @@ func (i *inbox) renewalOptionsFor(dsn string) Options {
 			return queuescan.Scan(ctx, []probe.Target{target}, visit)
 		},
 		ScanUndeclared: func(ctx context.Context, read []string, visit func(queuescan.Message) error) ([]queuestate.Source, error) {
-			return queuescan.ScanSchema(ctx, target, nil, read, visit)
+			sources, _, err := queuescan.ScanOtherTables(ctx, target, queuescan.Selection{Skip: read}, visit)
+			return sources, err
 		},
 	}
 	return o

@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/inbox/leasetable"
 	"github.com/messaginginbox/operator/internal/policy"
@@ -26,7 +27,7 @@ type Pruning struct {
 	// Refusal reports why no record may be deleted. It is nil if deletion is allowed.
 	Refusal *pruner.Report
 	// Warnings name what would otherwise keep records silently: transports that have records but are not
-	// declared, and leases that postpone deletion.
+	// declared, and leases that postpone deletion. They also name the declared tables that do not exist.
 	Warnings []string
 	// Locks names the sessions that have locked the table, or is empty.
 	Locks string
@@ -64,6 +65,9 @@ func PlanPruning(ctx context.Context, inbox *v1alpha1.MessagingInbox, env runcon
 	coverage := meta.FindStatusCondition(decision.Status.Conditions, v1alpha1.ConditionCoverageComplete)
 	if coverage.Reason == v1alpha1.ReasonUncoveredRecords { // Cron must not mail the declared gaps every hour.
 		plan.Warnings = append(plan.Warnings, coverage.Message)
+	}
+	for _, table := range o.Facts.Database.Schema.MissingTables {
+		plan.Warnings = append(plan.Warnings, queuescan.MissingTableWarning(table))
 	}
 	plan.Warnings = append(plan.Warnings, leaseWarnings(decision, o.Facts.Leases.Current)...)
 	return plan

@@ -152,6 +152,10 @@ func explainDoctrine(target Target, err error) *queuestate.Failure {
 		case "42703": // undefined_column
 			return failed(ReasonQueueNotFound, "%s is not a Symfony Doctrine transport table: check observe.table", table)
 		case "42501": // insufficient_privilege
+			if len(name) == 2 && strings.Contains(response.Message, "for schema") {
+				return failed(ReasonPermissionDenied,
+					"the role may not read the messages: GRANT USAGE ON SCHEMA %s and GRANT SELECT ON %s to it", name[:1].Sanitize(), table)
+			}
 			return failed(ReasonPermissionDenied, "the role may not read the messages: GRANT SELECT ON %s to it", table)
 		case "57014": // query_canceled
 			return failed(ReasonNoAnswer, "reading %s took too long: add an index on (queue_name, available_at)", table)

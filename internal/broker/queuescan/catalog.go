@@ -1,9 +1,13 @@
 package queuescan
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 
 	"github.com/jackc/pgx/v5"
 
@@ -24,31 +28,64 @@ WHERE c.relkind IN ('r', 'p') AND NOT c.relispartition AND c.relpersistence <> '
 			@> '{id,body,headers,queue_name,created_at,available_at,delivered_at}' END
 ORDER BY 1`
 
-// Tables are the tables that have the columns of a Doctrine transport, each as SCHEMA.NAME.
+// selectNamedTable finds the relation $2 in the schema $1, or else through the search_path, and reports
+// whether the search_path resolves its name. It needs no privilege. PostgreSQL ignores the schemas of the
+// search_path that the role may not use, so the query searches them itself, and the inbox's schema $3.
+const selectNamedTable = `
+SELECT n.nspname || '.' || c.relname, pg_table_is_visible(c.oid)
+FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
+WHERE c.relname = $2::name AND CASE WHEN $1::text <> '' THEN n.nspname = $1::text
+	ELSE pg_table_is_visible(c.oid) OR n.nspname = $3::text OR n.nspname::text = ANY (string_to_array(
+		replace(translate(current_setting('search_path'), '" ', ''), '$user', current_user), ',')) END
+ORDER BY 2 DESC, 1 LIMIT 1`
+
+// Tables are the tables that may hold waiting messages, each as SCHEMA.NAME.
 type Tables struct {
-	// Queues are the tables that Symfony can insert into, because id has a default or is an identity.
+	// Queues have the columns of a Doctrine transport, and Symfony can insert into them, because id has a
+	// default or is an identity.
 	Queues []string
-	// Copies are the others, such as a history table or the result of CREATE TABLE AS.
+	// Copies have only the columns, such as a history table or the result of CREATE TABLE AS.
 	Copies []string
+	// Named are the tables that observe.table names, whatever their schema and columns. The values are
+	// the names under which they are read, so that a scan refuses an ambiguous name as a probe does.
+	Named map[string]string
+	// Missing are the values of observe.table for which no table exists.
+	Missing []string
 }
 
-// ToScan returns the queues and the copies that are among declared, sorted.
+// ToScan returns the queues, the named tables and the copies that are among declared, sorted.
 func (t Tables) ToScan(declared []string) []string {
-	tables := slices.Clone(t.Queues)
+	tables := slices.AppendSeq(slices.Clone(t.Queues), maps.Keys(t.Named))
 	for _, table := range t.Copies {
 		if slices.Contains(declared, table) {
 			tables = append(tables, table)
 		}
 	}
 	slices.Sort(tables)
-	return tables
+	return slices.Compact(tables)
 }
 
-// FindTables returns the Tables of a schema, whether or not the role may read them. If inboxTable is
-// set, it also searches every schema without a table of that name. A schema with its own inbox belongs
-// to another tenant.
-func FindTables(ctx context.Context, db postgres.Beginner, schema, inboxTable string) (found Tables, err error) {
+// Place returns the place from which one of the tables is read.
+func (t Tables) Place(table string) probe.Place {
+	return probe.Place{Table: cmp.Or(t.Named[table], table)}
+}
+
+// MissingTableWarning describes one of Tables.Missing.
+func MissingTableWarning(name string) string {
+	return "Table " + name + " does not exist, so it is not scanned. Correct observe.table, or remove its transport."
+}
+
+// FindTables returns the Tables of a schema and those that named lists, whether or not the role may read
+// them. If inboxTable is set, it also searches every schema without a table of that name. A schema with its
+// own inbox belongs to another tenant.
+func FindTables(ctx context.Context, db postgres.Beginner, schema, inboxTable string, named []string) (found Tables, err error) {
+	found.Named = map[string]string{}
 	err = postgres.Short().Read(ctx, db, func(tx pgx.Tx) error {
+		for _, name := range named {
+			if queryErr := found.addNamed(ctx, tx, name, schema); queryErr != nil {
+				return queryErr
+			}
+		}
 		rows, queryErr := tx.Query(ctx, selectTables, schema, inboxTable) //nolint:rowserrcheck // ForEachRow checks it
 		if queryErr != nil {
 			return queryErr
@@ -68,31 +105,69 @@ func FindTables(ctx context.Context, db postgres.Beginner, schema, inboxTable st
 	return found, err
 }
 
-// ScanSchema is like Scan for the queues and the declared copies that FindTables finds in
-// inbox.InboxSchema, except those in skip. inbox is a Doctrine target on the inbox's connection. A table
-// that cannot be read gives an *UnreadError, because it may be a mere copy.
-func ScanSchema(
-	ctx context.Context, inbox probe.Target, declared, skip []string, visit func(Message) error,
-) ([]queuestate.Source, error) {
+// addNamed adds a value of observe.table to Named or to Missing.
+func (t *Tables) addNamed(ctx context.Context, tx pgx.Tx, name, inboxSchema string) error {
+	schema, relation, qualified := strings.Cut(name, ".")
+	if !qualified {
+		schema, relation = "", name
+	}
+	var table string
+	var inSearchPath bool
+	err := tx.QueryRow(ctx, selectNamedTable, schema, relation, inboxSchema).Scan(&table, &inSearchPath)
+	switch {
+	case errors.Is(err, pgx.ErrNoRows):
+		t.Missing = append(t.Missing, name)
+	case err != nil:
+		return err
+	case inSearchPath:
+		t.Named[table] = name
+	default:
+		t.Named[table] = table
+	}
+	return nil
+}
+
+// Selection says which tables ScanOtherTables reads.
+type Selection struct {
+	// Named are the values of observe.table. See Tables.Named.
+	Named []string
+	// Work are the tables of the declared transports, as SCHEMA.NAME. They are read even if they are copies.
+	Work []string
+	// Skip are the tables that are not read, as SCHEMA.NAME.
+	Skip []string
+}
+
+// ScanOtherTables is like Scan for the selected tables and the queues that FindTables finds in
+// inbox.InboxSchema. inbox is a Doctrine target on the inbox's connection. A table that cannot be read
+// gives an *UnreadError, because it may be a mere copy. It also returns Tables.Missing.
+func ScanOtherTables(
+	ctx context.Context, inbox probe.Target, selection Selection, visit func(Message) error,
+) (sources []queuestate.Source, missing []string, err error) {
 	var found Tables
 	pool, err := inbox.Open(ctx)
 	if err == nil {
-		found, err = FindTables(ctx, pool, inbox.InboxSchema, "")
+		found, err = FindTables(ctx, pool, inbox.InboxSchema, "", selection.Named)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("find the queue tables: %s", postgres.Classify(err).Message)
+		return nil, nil, fmt.Errorf("find the queue tables: %s", postgres.Classify(err).Message)
 	}
 	var targets []probe.Target
-	for _, table := range found.ToScan(declared) {
-		if !slices.Contains(skip, table) {
-			inbox.Place.Table = table
+	for _, table := range found.ToScan(selection.Work) {
+		if !slices.Contains(selection.Skip, table) {
+			inbox.Place = found.Place(table)
 			targets = append(targets, inbox)
 		}
 	}
-	return scanAll(ctx, targets, mode{undeclared: true}, visit)
+	how := mode{otherTables: true, named: slices.Collect(maps.Values(found.Named))}
+	sources, err = scanAll(ctx, targets, how, func(m Message) error {
+		_, named := found.Named[m.Source.String()]
+		m.InWorkQueue = named || slices.Contains(selection.Work, m.Source.String())
+		return visit(m)
+	})
+	return sources, found.Missing, err
 }
 
-// ExclusionAdvice says how to keep ScanSchema from reading a table.
+// ExclusionAdvice says how to keep ScanOtherTables from reading a table.
 func ExclusionAdvice(table string) string {
 	return "To exclude the table, declare a doctrine transport with inbox: false, scan: false and observe.table: " + table
 }

@@ -19,7 +19,7 @@ import (
 const Timeout = 10 * time.Minute
 
 // UnreadError reports that a scan is complete except for sources that may well hold no waiting message:
-// Redis streams that do not exist, or undeclared tables that cannot be read.
+// Redis streams that do not exist, or tables of ScanOtherTables that cannot be read.
 type UnreadError struct {
 	// Sources are the names of these streams and tables. Problem describes the first, with a next step.
 	Sources []string
@@ -99,8 +99,11 @@ func ScanDetails(ctx context.Context, targets []probe.Target, visit func(Message
 	return scanAll(ctx, targets, mode{details: true}, visit)
 }
 
-// mode selects the behavior of ScanDetails or ScanSchema.
-type mode struct{ details, undeclared bool }
+// mode selects the behavior of ScanDetails or ScanOtherTables.
+type mode struct {
+	details, otherTables bool
+	named                []string // the other tables that observe.table names
+}
 
 func scanAll(ctx context.Context, targets []probe.Target, how mode, visit func(Message) error) ([]queuestate.Source, error) {
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
@@ -126,7 +129,10 @@ func scanAll(ctx context.Context, targets []probe.Target, how mode, visit func(M
 			return sources, visitErr
 		case err == nil:
 			sources = append(sources, source)
-		case how.undeclared:
+		case slices.Contains(how.named, table):
+			unread.add(table, "table %s cannot be read: %s. To exclude the table, set scan: false on its transport",
+				table, probe.Explain(target, err))
+		case how.otherTables:
 			unread.add(table, "%s looks like a queue table but cannot be read: %s. %s",
 				table, probe.Explain(target, err), ExclusionAdvice(table))
 		case errors.Is(err, errNoStream):

@@ -48,6 +48,9 @@ const whereListed = ` WHERE id::text IN (SELECT jsonb_array_elements_text($2::js
 const selectIsSubscribed = `
 SELECT EXISTS (SELECT FROM pg_catalog.pg_subscription_rel WHERE srrelid = $1::text::regclass)`
 
+const selectHasAvailableAt = `
+SELECT EXISTS (SELECT FROM pg_catalog.pg_attribute WHERE attrelid = $1::text::regclass AND attname = 'available_at')`
+
 // scanTable reads all queues of a Doctrine table in a single snapshot, so it cannot miss a message
 // that moves from one queue to another during the scan.
 func scanTable(ctx context.Context, target probe.Target, details bool, visit func(Message) error) (queuestate.Source, error) {
@@ -79,7 +82,11 @@ func scanTable(ctx context.Context, target probe.Target, details bool, visit fun
 			return err
 		}
 		source = tableSource(target, table)
-		reader := newTableReader(tx, table, source, details)
+		withAvailable, err := readsAvailableAt(ctx, tx, table, details)
+		if err != nil {
+			return err
+		}
+		reader := newTableReader(tx, table, source, withAvailable)
 		if repeatable {
 			return reader.readPrefixesFirst(ctx, visit)
 		}
@@ -89,6 +96,15 @@ func scanTable(ctx context.Context, target probe.Target, details bool, visit fun
 		})
 	})
 	return source, cmp.Or(partial, nameLockHolders(ctx, pool, target, err))
+}
+
+// readsAvailableAt reports whether a scan reads the column available_at. Only ScanDetails uses it, and
+// a copy that renewal can read may lack it.
+func readsAvailableAt(ctx context.Context, tx pgx.Tx, table string, details bool) (exists bool, err error) {
+	if details {
+		err = tx.QueryRow(ctx, selectHasAvailableAt, table).Scan(&exists)
+	}
+	return exists, err
 }
 
 // tableSource returns the source of a target whose table has this quoted name.
@@ -146,9 +162,9 @@ type tableReader struct {
 	maxListed int
 }
 
-func newTableReader(tx pgx.Tx, table string, source queuestate.Source, details bool) tableReader {
+func newTableReader(tx pgx.Tx, table string, source queuestate.Source, withAvailable bool) tableReader {
 	available := `'0001-01-01'::timestamp` // the zero time, so that renewal needs no privilege on the column
-	if details {
+	if withAvailable {
 		available = "available_at"
 	}
 	query := fmt.Sprintf(selectMessages, available, table)

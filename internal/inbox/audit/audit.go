@@ -75,6 +75,8 @@ type Options struct {
 	Excluded []string
 	// Declared are the tables of the catalog that are read even if they look like copies, in the same form.
 	Declared []string
+	// Named are the tables that runs scan whatever their schema and columns, in the same form.
+	Named []string
 	// Targets resolves further queues, and may return some along with an error. It can be nil.
 	Targets func(*postgres.Pools) ([]probe.Target, error)
 
@@ -103,6 +105,8 @@ type Report struct {
 	Queues     []queuescan.Queue `json:"queues,omitempty"`
 	// SkippedTables have the columns of a queue, but were not read because Symfony cannot insert into them.
 	SkippedTables []string `json:"skippedTables,omitempty"`
+	// MissingTables are those of Options.Named that do not exist.
+	MissingTables []string `json:"missingTables,omitempty"`
 	// Renewed counts the waiting messages whose records are renewed on time.
 	Renewed int64 `json:"renewed"`
 	// LastRenewal is the last scan of their queues, or the earliest if these scans differ.

@@ -20,10 +20,11 @@ var manifestHints = strings.NewReplacer(
 
 // scanQueues reads the declared queues, and then the tables that were not among them.
 func (a *auditor) scanQueues(ctx context.Context, config *postgres.Config) error {
-	tables, copies, err := a.queueTables(ctx)
+	found, err := a.findTables(ctx)
 	if err != nil {
 		return fmt.Errorf("find the queue tables: %s", postgres.Classify(err).Message)
 	}
+	tables, copies := a.queueTables(found)
 	pools := postgres.NewPools(postgres.PoolOptions{MaxConns: 1})
 	defer pools.Close()
 	if a.options.Targets != nil {
@@ -35,7 +36,7 @@ func (a *auditor) scanQueues(ctx context.Context, config *postgres.Config) error
 		if a.hasRead(table) {
 			continue
 		}
-		target, err := probe.NewDoctrineTarget(table, "doctrine://default", probe.Place{Table: table}, config, pools, "audit")
+		target, err := probe.NewDoctrineTarget(table, "doctrine://default", found.Place(table), config, pools, "audit")
 		if err != nil {
 			return err
 		}
@@ -43,7 +44,8 @@ func (a *auditor) scanQueues(ctx context.Context, config *postgres.Config) error
 		err = a.scan(ctx, target)
 		checksManifest := a.options.Targets != nil && a.options.List == nil
 		hasFailedMessages := a.failed > failedBefore
-		foundByRuns := strings.HasPrefix(table, a.schema+".") // Runs scan all tables of the inbox's schema.
+		_, named := found.Named[table]
+		foundByRuns := named || strings.HasPrefix(table, a.schema+".") // Runs scan all tables of the inbox's schema.
 		if checksManifest && hasFailedMessages && !foundByRuns {
 			a.problem("%s has failed messages, but the manifest does not renew their records: "+
 				"set observe.table on its failure transport", table)
@@ -54,6 +56,7 @@ func (a *auditor) scanQueues(ctx context.Context, config *postgres.Config) error
 		}
 	}
 	a.report.SkippedTables = slices.DeleteFunc(copies, a.hasRead)
+	a.report.MissingTables = found.Missing
 	a.report.Queues = a.queues.Queues(a.sources)
 	a.report.Unlisted = a.unlisted.Queues(nil)
 	if a.err != nil || a.tableMissing {
@@ -66,15 +69,22 @@ func (a *auditor) hasRead(table string) bool {
 	return slices.Contains(a.sources, queuestate.ParseSource(table))
 }
 
-// queueTables returns the tables to read, and the copies that are neither declared nor excluded.
-func (a *auditor) queueTables(ctx context.Context) (tables, copies []string, err error) {
+// findTables searches the catalog, unless the options list the tables.
+func (a *auditor) findTables(ctx context.Context) (queuescan.Tables, error) {
 	if len(a.options.QueueTables) > 0 {
-		return a.options.QueueTables, nil, nil
+		return queuescan.Tables{}, nil
 	}
-	found, err := queuescan.FindTables(ctx, a.conn, a.schema, a.options.Table.Table)
-	declared := a.qualify(a.options.Declared)
+	return queuescan.FindTables(ctx, a.conn, a.schema, a.options.Table.Table, a.options.Named)
+}
+
+// queueTables returns the tables to read, and the copies that are neither read nor excluded.
+func (a *auditor) queueTables(found queuescan.Tables) (tables, copies []string) {
+	if len(a.options.QueueTables) > 0 {
+		return a.options.QueueTables, nil
+	}
 	excluded := a.qualify(a.options.Excluded)
-	return without(found.ToScan(declared), excluded), without(found.Copies, slices.Concat(declared, excluded)), err
+	tables = without(found.ToScan(a.qualify(a.options.Declared)), excluded)
+	return tables, without(found.Copies, slices.Concat(tables, excluded))
 }
 
 // qualify returns the tables as SCHEMA.NAME. The default schema is the inbox's.

@@ -73,6 +73,8 @@ type Prune struct {
 	// After Queues, the other queue tables of the inbox's schema are scanned. See policy.DoctrineTables.
 	ExcludedTables []string `json:"excludedTables,omitempty"`
 	WorkTables     []string `json:"workTables,omitempty"`
+	// NamedTables are scanned with them, in any schema. See policy.NamedTables.
+	NamedTables []string `json:"namedTables,omitempty"`
 
 	DryRun        bool            `json:"dryRun,omitempty"`
 	MaxDuration   metav1.Duration `json:"maxDuration,omitzero"`

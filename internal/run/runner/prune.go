@@ -41,10 +41,16 @@ func Prune(
 		return failed(err), err
 	}
 	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }() // No transaction is open.
-	return pruner.Prune(ctx, conn, prunerOptions(config, env, pools), progress)
+	var missingTables []string
+	report, err = pruner.Prune(ctx, conn, prunerOptions(config, env, pools, &missingTables), progress)
+	for _, table := range missingTables {
+		report.Message += " " + queuescan.MissingTableWarning(table)
+	}
+	return report, err
 }
 
-func prunerOptions(config runconfig.Config, env runconfig.Connections, pools *postgres.Pools) pruner.Options {
+// prunerOptions returns the options of a run. Its scan stores the named tables that do not exist in missingTables.
+func prunerOptions(config runconfig.Config, env runconfig.Connections, pools *postgres.Pools, missingTables *[]string) pruner.Options {
 	prune := config.Prune
 	options := pruner.Options{
 		Contract:      config.Table,
@@ -74,11 +80,12 @@ func prunerOptions(config runconfig.Config, env runconfig.Connections, pools *po
 				if err != nil {
 					return nil, fmt.Errorf("find the queue tables: %s", postgres.Classify(err).Message)
 				}
-				skip := slices.Concat(read, prune.ExcludedTables)
-				return queuescan.ScanSchema(ctx, inbox, prune.WorkTables, skip, func(m queuescan.Message) error {
-					m.InWorkQueue = slices.Contains(prune.WorkTables, m.Source.String())
-					return visit(m)
-				})
+				selection := queuescan.Selection{
+					Named: prune.NamedTables, Work: prune.WorkTables, Skip: slices.Concat(read, prune.ExcludedTables),
+				}
+				sources, missing, err := queuescan.ScanOtherTables(ctx, inbox, selection, visit)
+				*missingTables = missing
+				return sources, err
 			},
 		}
 	}
