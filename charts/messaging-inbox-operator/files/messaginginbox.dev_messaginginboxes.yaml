@@ -764,7 +764,7 @@ spec:
                           description: |-
                             queue is the queue_name of a doctrine transport, the stream of a redis transport, or the queue
                             of an amqp transport. Default: the value in the URL, or Symfony's default. A Redis stream that
-                            is scanned has no default: name it here or in the URL.
+                            is scanned may be named messages only here, because that is usually the work queue.
                           maxLength: 255
                           type: string
                         secretRef:
@@ -1042,7 +1042,8 @@ spec:
                         transport then needs redelivery.maxAge. By default, pruning runs scan a doctrine transport, and a
                         redis transport with observe.secretRef, and renew the records of the waiting messages. A
                         doctrine transport is expected in the table messenger_messages of the inbox's database. If it
-                        is elsewhere, set observe. Runs also scan each other queue table of the inbox's schema, unless scan is false for it.
+                        is elsewhere, set observe. Runs also scan each other queue table of the inbox's schema, and each
+                        table that observe.table names without observe.secretRef, unless scan is false for it.
                       type: boolean
                     type:
                       description: type of the transport. The window of a custom transport
