@@ -33,10 +33,9 @@ func snapshotOf(d *policy.Decision, now time.Time) *metrics.Snapshot {
 		Conditions: map[string]float64{},
 		Transports: transportSnapshots(inbox, d.Observations, now),
 	}
-	// The condition also exists if the lease could never be read. It is True without a last scan after a
-	// reset of the database, and its transition time is then older than that reset.
+	// The condition also exists if the lease could never be read. It is never True without a last scan.
 	renewed := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionRecordsRenewed)
-	if snapshot.Renewal.LastScan.IsZero() && renewed != nil && renewed.Status != metav1.ConditionTrue {
+	if snapshot.Renewal.LastScan.IsZero() && renewed != nil {
 		snapshot.Renewal.PendingSince = renewed.LastTransitionTime.Time
 	}
 	if period := inbox.Spec.Retention.ApplicationPeriod; period != v1alpha1.ApplicationNeverDeletes {
@@ -58,7 +57,7 @@ func snapshotOf(d *policy.Decision, now time.Time) *metrics.Snapshot {
 		if run := pruning.LastRun; run != nil {
 			snapshot.Pruning.LastEnd = run.CompletedAt.Time
 			snapshot.Pruning.LastCutoff = instant(run.Cutoff)
-			snapshot.Pruning.LastComplete = new(run.Result == v1alpha1.RunDone && run.Cutoff != nil && !run.DryRun)
+			snapshot.Pruning.LastComplete = new(run.Result == v1alpha1.RunDone && run.Cutoff != nil)
 			snapshot.Pruning.LastDuration = duration(run.Duration)
 		}
 	}
@@ -85,7 +84,7 @@ func renewalSnapshot(inbox *v1alpha1.MessagingInbox, interval time.Duration) met
 			renewal.Interval = new(due.Sub(renewal.LastScan))
 		}
 	}
-	if scan := lastScanResult(&inbox.Status); scan != nil && !inbox.Status.Pruning.LastRun.DryRun {
+	if scan := lastScanResult(&inbox.Status); scan != nil {
 		renewal.Records = new(scan.RecordsRenewed)
 	}
 	return renewal

@@ -169,7 +169,6 @@ func TestSnapshot_ReportsSinceWhenFirstScanIsPending(t *testing.T) {
 		"nothing to scan":        {},
 		"database never reached": {renewed(metav1.ConditionUnknown), nil, since.Time},
 		"every scan failed":      {renewed(metav1.ConditionFalse), &v1alpha1.RenewalStatus{}, since.Time},
-		"database was reset":     {renewed(metav1.ConditionTrue), &v1alpha1.RenewalStatus{}, time.Time{}},
 		"a scan has completed":   {renewed(metav1.ConditionFalse), &v1alpha1.RenewalStatus{LastScan: &since}, time.Time{}},
 	} {
 		inbox := &v1alpha1.MessagingInbox{Status: v1alpha1.MessagingInboxStatus{Conditions: test.conditions, Renewal: test.renewal}}

@@ -125,13 +125,15 @@ func TestParity_Renewal(t *testing.T) {
 	const (
 		maxAge = "redelivery: {maxAge: 48h}, observe: {queue: failed}"
 		ready  = "Ready=True/Succeeded"
+		// Only a stored scan makes the condition True.
+		pending, renewed = "RecordsRenewed=Unknown/Pending", "RecordsRenewed=True/Succeeded"
 	)
 	for name, test := range map[string]struct {
 		failed, sql string
 		want        []string
 	}{
-		"old message without maxAge": {"", "", []string{ready, "RecordsRenewed=True"}},
-		"beyond maxAge":              {maxAge, "", []string{ready, "RecordsRenewed=True"}},
+		"old message without maxAge": {"", "", []string{ready, pending}},
+		"beyond maxAge":              {maxAge, "", []string{ready, pending}},
 		"renewal off":                {"scan: false", "", []string{"Ready=False/Unbounded"}},
 		"renewal off, beyond maxAge": {"scan: false, " + maxAge, "", []string{ready, "RecordsProtected=False/MaxAgeExceeded"}},
 		"role without UPDATE": {
@@ -157,6 +159,7 @@ func TestParity_Renewal(t *testing.T) {
 			want := verdictOf(predicted, v1alpha1.ConditionRecordsRenewed)
 			must.Contain(t, want, test.want...)
 			if policy.Renews(&inbox.Spec, 0) && meta.IsStatusConditionTrue(predicted.Status.Conditions, v1alpha1.ConditionSchemaReady) {
+				want = strings.Replace(want, pending, renewed, 1)
 				var list []batchv1.Job
 				wait.Until(t, "a Job is created", func() bool {
 					list = listJobs(t, inbox, jobs.Prune)

@@ -45,7 +45,7 @@ func (r *Reconciler) activeRun(s *scope, run *jobs.Run) *policy.ActiveRun {
 }
 
 func (s *scope) endedRun(run *jobs.Run) policy.EndedRun {
-	return policy.EndedRun{Result: run.PruningResult(s.now), MayHaveStarted: run.MayHaveStarted()}
+	return policy.EndedRun{Result: run.PruningResult(s.now), MayHaveStarted: run.MayHaveStarted(), DryRun: run.Prune.DryRun}
 }
 
 // startPruning creates the Job of d.StartRun. If the API server rejects the Job, it records the
@@ -53,7 +53,10 @@ func (s *scope) endedRun(run *jobs.Run) policy.EndedRun {
 func (r *Reconciler) startPruning(ctx context.Context, s *scope, d *policy.Decision) error {
 	run := d.StartRun
 	config := runconfig.ForPrune(d)
-	config.Prune.DryRun = config.Prune.DryRun || run.DryRun
+	if run.DryRun {
+		config.Prune.DryRun = true
+		config.Prune.RenewOnly = false // It counts even while spec.pruning.suspend forbids deletion.
+	}
 	job := r.JobTemplate.Prune(s.Inbox, config)
 
 	facts := &s.Facts.Cluster.Pruning

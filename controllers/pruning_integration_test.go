@@ -167,10 +167,6 @@ func TestPruning_ReportsRunOutcome(t *testing.T) {
 			0, &pruner.Report{Result: pruner.ResultTimeLimit, RowsDeleted: 5}, metav1.ConditionTrue,
 			v1alpha1.ReasonRunIncomplete, "deleted 5 expired records", metav1.ConditionTrue,
 		},
-		"dry run": {
-			0, &pruner.Report{Result: pruner.ResultDone, RowsDeleted: 7, DryRun: true}, metav1.ConditionTrue,
-			v1alpha1.ReasonSucceeded, "dry run and counted 7 expired records", metav1.ConditionTrue,
-		},
 		"refused": {
 			4, &pruner.Report{Result: pruner.ResultRefused, Message: "DELETE is missing"}, metav1.ConditionFalse,
 			v1alpha1.ReasonRunFailed, "DELETE is missing", metav1.ConditionTrue,
@@ -184,8 +180,7 @@ func TestPruning_ReportsRunOutcome(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			dryRun := run.report != nil && run.report.DryRun
-			s := newHarness(t, fmt.Sprintf("pruning: {schedule: '* * * * *', dryRun: %t}", dryRun))
+			s := newHarness(t, "pruning: {schedule: '* * * * *'}")
 			s.advance(t, time.Minute)
 			s.finishJob(t, &s.jobs(t)[0], run.exitCode, run.report)
 			s.step(t)
@@ -194,9 +189,6 @@ func TestPruning_ReportsRunOutcome(t *testing.T) {
 				s.inbox.Status.Conditions, v1alpha1.ConditionReady,
 			); ready.Status != run.ready {
 				t.Errorf("Ready = %s (%s)", ready.Status, ready.Reason)
-			}
-			if run.report != nil && run.report.DryRun && s.inbox.Status.Pruning.RowsDeleted != 0 {
-				t.Errorf("a dry run was counted: %d", s.inbox.Status.Pruning.RowsDeleted)
 			}
 			// A failed run is retried at the next tick.
 			s.advance(t, time.Minute)

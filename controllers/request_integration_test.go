@@ -112,6 +112,16 @@ func TestRequest_DryRunReplacesNeitherResultNorTick(t *testing.T) {
 	must.Equal(t, configOf(t, &s.mustHaveJobs(t, 3)[2]).Prune.DryRun, false)
 }
 
+func TestRequest_DryRunCountsWhilePruningIsSuspended(t *testing.T) {
+	t.Parallel()
+	s := newApplication(t, "pruning: {suspend: true}")
+	s.step(t)
+	renewal := s.runJob(t)
+	s.request(t, v1alpha1.RequestDryRun)
+	must.Equal(t, s.runJob(t).Job, renewal.Job, "the last run")
+	s.mustHaveOutcome(t, "Done", "Would delete 999 records")
+}
+
 func TestRequest_KeepsOtherResourcesRecords(t *testing.T) {
 	t.Parallel()
 	s := newReconciled(t, fixedPeriod+noTickSpec)

@@ -30,9 +30,6 @@ type PruningSpec struct {
 	// suspend stops deletion. Jobs still renew the records of waiting messages.
 	// +optional
 	Suspend bool `json:"suspend,omitempty"`
-	// dryRun makes the Jobs count records without deleting or renewing them.
-	// +optional
-	DryRun bool `json:"dryRun,omitempty"`
 	// maxDuration is the time limit of one run. The next run deletes any remaining records.
 	// +optional
 	// +default="10m"

@@ -25,7 +25,7 @@ type RenewalStatus struct {
 
 // ScanResult describes the scan of one run.
 type ScanResult struct {
-	// recordsRenewed is the number of records that the run renewed, or would renew in a dry run.
+	// recordsRenewed is the number of records that the run renewed.
 	RecordsRenewed int64 `json:"recordsRenewed"`
 	// problem explains why the scan is incomplete.
 	// +optional

@@ -10,7 +10,7 @@ type PruningStatus struct {
 	// nor renew records.
 	// +optional
 	NextRun *metav1.Time `json:"nextRun,omitempty"`
-	// lastRun is the last finished run. It is a dry run only if spec.pruning.dryRun was true.
+	// lastRun is the last finished run. A dry run is reported only in status.lastRequest.
 	// +optional
 	LastRun *PruningRun `json:"lastRun,omitempty"`
 	// rowsDeleted is the number of rows that all runs deleted since the resource was created.
@@ -24,8 +24,8 @@ type PruningStatus struct {
 type RunResult string
 
 const (
-	// RunDone means that the run completed its work. Expired records remain after a dry run, after a
-	// run that only renews, while deletion is on hold, and if another run was deleting at the same time.
+	// RunDone means that the run completed its work. Expired records remain after a run that only
+	// renews, while deletion is on hold, and if another run was deleting at the same time.
 	RunDone RunResult = "Done"
 	// RunTimeLimit means that expired records were left for the next run.
 	RunTimeLimit RunResult = "TimeLimit"
@@ -51,16 +51,13 @@ type PruningRun struct {
 	// duration of the run.
 	// +optional
 	Duration *metav1.Duration `json:"duration,omitempty"`
-	// dryRun is true if the run only counted records.
-	// +optional
-	DryRun bool `json:"dryRun,omitempty"`
 	// renewOnly is true if the run only renewed records, because deletion was suspended or refused.
 	// +optional
 	RenewOnly bool `json:"renewOnly,omitempty"`
 	// scan describes the scan of the failure queues and outboxes.
 	// +optional
 	Scan *ScanResult `json:"scan,omitempty"`
-	// rowsDeleted is the number of rows that the run deleted, or would have deleted in a dry run.
+	// rowsDeleted is the number of rows that the run deleted.
 	// +optional
 	RowsDeleted int64 `json:"rowsDeleted"`
 	// uncounted is true if rowsDeleted is a lower bound, because a pod left no report or retried a

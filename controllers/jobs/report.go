@@ -27,7 +27,6 @@ func (r *Run) PruningResult(now time.Time) *v1alpha1.PruningRun {
 		CompletedAt: metav1.Unix(now.Unix(), 0),
 		Uncounted:   true,
 		RenewOnly:   r.Prune.RenewOnly,
-		DryRun:      r.Prune.DryRun,
 	}
 	end := r.End()
 	if end != nil {

@@ -42,15 +42,18 @@ The command is read-only, and does not require the secretRef fields that a clust
 ` + environmentHelp + `
 
 For a manifest that is already deployed, pass its status.retention.lease as --lease. The check
-then reports an overdue renewal, and does not mistake that lease for another resource's.
+then reports an overdue renewal, and does not mistake that lease for another resource's. Without
+--lease, it only shows when each lease last scanned.
 
 The check has no pruning history. If a window has grown, required records may already have been
 deleted, and the deployed resource warns about that (WindowGrew).
 
 Exit code 0: every resource would be Ready. 1: a resource would not be Ready or not be pruned,
-a manifest is invalid, or the table or a queue could not be read. Also 1 if the queues
-have been scanned before, but not in the last 25 hours. For tables of the inbox's database, a
-scan by the operator or under another name counts too.`,
+a manifest is invalid, the table or a queue could not be read, or the renewal of --lease is
+overdue.
+
+The check is no monitor: it passes if no run has ever happened. Monitor the exit code of
+"inbox prune" instead.`,
 		Example: `  inbox check -f inbox.yaml
   inbox check -f orders.yaml -f shop.yaml -o json
   INBOX_DATABASE_URL=postgresql://... inbox check -f inbox.yaml \
@@ -83,7 +86,7 @@ scan by the operator or under another name counts too.`,
 }
 
 // databaseToCheck returns the URL from --database-url or the environment, or "" if neither is set. An empty
-// value is an error: it usually comes from an unset shell variable, and a monitor would then always pass.
+// value is an error: it usually comes from an unset shell variable, and the check would pass without a database.
 func databaseToCheck(command *cobra.Command, flagValue string) (string, error) {
 	if command.Flags().Changed("database-url") {
 		if flagValue == "" {
@@ -117,8 +120,37 @@ type checkReport struct {
 	Scan *v1alpha1.ScanResult `json:"scan,omitempty"`
 	// Renewal is the scan state in the resource's lease.
 	Renewal *v1alpha1.RenewalStatus `json:"renewal,omitempty"`
+	// LastScans lists the leases that claim or have scanned queues, ordered by id.
+	LastScans []leaseScan `json:"lastScans,omitempty"`
 	// leaseUnknown means that one of the other leases may be the resource's own.
 	leaseUnknown bool
+}
+
+// leaseScan says when a lease last scanned its queues.
+type leaseScan struct {
+	Lease string `json:"lease"`
+	// Own is true for the lease of the checked manifest, or the lease that --lease names.
+	Own bool `json:"own,omitempty"`
+	// LastScan is zero if the lease has stored no scan.
+	LastScan time.Time `json:"lastScan,omitzero"`
+}
+
+func leaseScans(result standalone.Result) (scans []leaseScan) {
+	for _, id := range slices.Sorted(maps.Keys(result.LastScans)) {
+		scans = append(scans, leaseScan{Lease: id, Own: id == result.Lease, LastScan: result.LastScans[id].UTC()})
+	}
+	return scans
+}
+
+func (s leaseScan) line() string {
+	subject := "Lease " + s.Lease
+	if s.Own {
+		subject += " (this manifest)"
+	}
+	if s.LastScan.IsZero() {
+		return subject + " has not scanned its queues yet."
+	}
+	return fmt.Sprintf("%s last scanned its queues at %s.", subject, s.LastScan.Format(time.RFC3339))
 }
 
 // checkAll evaluates the manifests. If env is nil, it inspects no database.
@@ -138,6 +170,7 @@ func checkAll(ctx context.Context, inboxes []*v1alpha1.MessagingInbox, env runco
 			Warnings:          inbox.Status.Warnings,
 			Scan:              result.Scan,
 			Renewal:           inbox.Status.Renewal,
+			LastScans:         leaseScans(result),
 		})
 	}
 	return reports
@@ -166,7 +199,7 @@ func printChecks(out io.Writer, format string, checks []checkReport) error {
 }
 
 // failure returns the reason why the check fails, or nil. The error includes the cause, because a
-// monitor may discard standard output.
+// pipeline may discard standard output.
 func (r *checkReport) failure() error {
 	name := qualified(r.Namespace, r.Name)
 	find := func(conditionType string) *metav1.Condition {
@@ -182,7 +215,7 @@ func (r *checkReport) failure() error {
 	case !r.Ready:
 		return because("would not be Ready", find(v1alpha1.ConditionReady))
 	case renewed.Reason == v1alpha1.ReasonRenewalOverdue:
-		return fmt.Errorf("a run of %s is overdue", name)
+		return because("has missed its renewal deadline", renewed)
 	// The remaining cases do not affect Ready. Fail anyway, so that the cause is corrected before
 	// the manifest is deployed.
 	case renewed.Status == metav1.ConditionFalse:
@@ -205,6 +238,9 @@ func printCheckTable(destination io.Writer, checks []checkReport, width int) err
 		printConditions(out, &report, width)
 		_, _ = fmt.Fprintln(out, "Retention:", statusview.Ages(report.Retention))
 		_, _ = fmt.Fprint(out, scanText(report.Scan, true))
+		for _, scan := range report.LastScans {
+			_, _ = fmt.Fprintln(out, scan.line())
+		}
 		for _, other := range report.Retention.OtherLeases {
 			_, _ = fmt.Fprintln(out, otherLeaseLine(other))
 		}

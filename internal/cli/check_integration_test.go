@@ -103,7 +103,8 @@ func TestCheck_FailsForExtraColumn(t *testing.T) {
 	t.Parallel()
 	target := newExpiredInbox(t, 10)
 	pgtest.ExecuteAt(t, target, `ALTER TABLE messenger_inbox ADD note text`)
-	runCheck(t, target).must(t, exitFailure, `extra column "note"`, "would not be pruned")
+	must.Contain(t, runCheck(t, target).must(t, exitFailure).stderr,
+		"inbox: orders would not be pruned (SchemaMismatch): ", `extra column "note"`)
 }
 
 func TestCheck_FailsWithoutIndexUnlessItWillBeBuilt(t *testing.T) {

@@ -31,10 +31,12 @@ func TestOutput_IsIndependentOfPassword(t *testing.T) {
 	const refuse = `CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql ` +
 		`AS 'BEGIN RAISE EXCEPTION ''a password is wrong''; END'; ` +
 		`CREATE TRIGGER refuse BEFORE INSERT OR DELETE ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION refuse()`
-	const withRedis = `pruning: {dryRun: true}, transports: [{name: orders, type: amqp, failureTransport: failed},
+	const withRedis = `transports: [{name: orders, type: amqp, failureTransport: failed},
 		{name: failed, type: redis, inbox: false, redelivery: {maxAge: 24h}, observe: {secretRef: {name: redis}, queue: failed}}]`
+	dryRun := pruneConfig(t, withRedis)
+	dryRun.Prune.DryRun = true
 	commands := map[string][]string{
-		"prune":                 pruneConfig(t, withRedis).Args(),
+		"prune":                 dryRun.Args(),
 		"prune without dry run": pruneArgs(t, ""),
 		"drill":                 {"drill", "-o", "json"},
 		"migrate":               {"migrate", "-f", manifest},

@@ -47,9 +47,11 @@ use "kubectl inbox prune NAME --now".
 
 ` + environmentHelp + `
 
-Exit code 0: done. 3: stopped by spec.pruning.maxDuration or a signal, with work left.
-4: deletion is refused; records are still renewed if possible. 1: an error, an incomplete scan
-or a missed renewal deadline.`,
+Exit code 0: done. Except in a dry run, every queue that the manifest lets the command scan was
+read, and the records that were due are renewed, so a monitor can rely on this code.
+3: stopped by spec.pruning.maxDuration or a signal, with work left.
+4: deletion is refused; records are still renewed if possible. 1: an error, an incomplete scan,
+a missed renewal deadline, or a resource that would not be Ready.`,
 		Example: `  inbox prune -f inbox.yaml --dry-run
   INBOX_QUEUE_FAILED_URL=redis://redis/failed inbox prune -f inbox.yaml -o json`,
 		Args: noResource("prune %s --now"),
@@ -63,7 +65,8 @@ or a missed renewal deadline.`,
 	})
 	addSingleManifestFlags(command, &p.files, &p.output)
 	addLeaseFlag(command, &p.leaseID)
-	command.Flags().BoolVar(&p.dryRun, "dry-run", false, "count the expired records and change nothing")
+	command.Flags().BoolVar(&p.dryRun, "dry-run", false,
+		"count the expired records and change nothing, even if spec.pruning.suspend is true")
 	command.Flags().BoolVarP(&p.quiet, "quiet", "q", false, "print only warnings, failures and dry runs")
 	return command
 }
@@ -76,7 +79,6 @@ func (p *pruneFlags) run(command *cobra.Command) error {
 	if err = useLease(p.leaseID, inbox); err != nil {
 		return err
 	}
-	inbox.Spec.Pruning.DryRun = inbox.Spec.Pruning.DryRun || p.dryRun
 	report, err := p.prune(command, inbox)
 	scan := runner.ScanResult(report.Scan)
 	// The scan's errors come first, so that they decide the exit code.
@@ -106,7 +108,7 @@ func (p *pruneFlags) run(command *cobra.Command) error {
 
 func (p *pruneFlags) prune(command *cobra.Command, inbox *v1alpha1.MessagingInbox) (pruner.Report, error) {
 	env := environment(command)
-	plan := standalone.PlanPruning(command.Context(), inbox, env)
+	plan := standalone.PlanPruning(command.Context(), inbox, env, p.dryRun)
 	for _, warning := range plan.Warnings {
 		command.PrintErrln("Warning:", warning)
 	}
@@ -184,6 +186,7 @@ func lateError(scan *pruner.ScanReport) error {
 	}
 	return &runner.ExitError{Code: exitFailure, Err: fmt.Errorf(
 		"renewal was due at %s, so Symfony may have deleted records of waiting messages. "+
+			"The records were safe only if another writer scanned the same queues throughout. "+
 			"Check failed messages with inbox audit --list before you retry them, and run this command more often",
 		scan.MissedDeadline.UTC().Format(time.RFC3339))}
 }

@@ -157,8 +157,8 @@ func TestPrune_ExitCodesAndReports(t *testing.T) {
 		deleted, left int64
 	}{
 		"expired records":   {"", nil, exitDone, "Completed", 3000, 10},
-		"dry run by flag":   {"", []string{"--dry-run"}, exitDone, "Completed", 3000, 3010},
-		"dry run by spec":   {"pruning: {dryRun: true}", nil, exitDone, "Completed", 3000, 3010},
+		"dry run":           {"", []string{"--dry-run"}, exitDone, "Completed", 3000, 3010},
+		"suspended dry run": {"pruning: {suspend: true}", []string{"--dry-run"}, exitDone, "Completed", 3000, 3010},
 		"short retention":   {"retention: {period: 1h}", nil, exitRefused, "TooShort", 0, 3010},
 		"unbounded window":  {"transports: [{name: orders, type: amqp}]", nil, exitRefused, "Unbounded", 0, 3010},
 		"suspended":         {"suspend: true", nil, exitRefused, "Suspended", 0, 3010},
@@ -223,14 +223,14 @@ func TestPrune_KeepsAndNamesUndeclaredTransports(t *testing.T) {
 
 func TestPrune_QuietPrintsOnlyWarnings(t *testing.T) {
 	t.Parallel()
-	run := func(transports string) string {
-		arguments := append(pruneArgs(t, "discardsFailedMessages: true, transports: "+transports), "--quiet")
+	run := func(transports string, flags ...string) string {
+		arguments := append(pruneArgs(t, "discardsFailedMessages: true, transports: "+transports, flags...), "--quiet")
 		o := finish(t, command(newExpiredInbox(t, 30), arguments...), nil).must(t, exitDone)
 		return o.stdout + o.stderr
 	}
 	must.Equal(t, run("[{name: orders, type: amqp}, {name: mails, type: amqp, batchHandlers: true}]"), "", "a declared gap")
 	must.Contain(t, run("[{name: ordrs, type: amqp}]"), "Warning:", "ordrs")
-	must.Contain(t, run("[{name: orders, type: amqp}], pruning: {dryRun: true}"), "Would delete 30 records")
+	must.Contain(t, run("[{name: orders, type: amqp}]", "--dry-run"), "Would delete 30 records")
 }
 
 // newSlowInbox returns an inbox with 3000 expired records, in which every DELETE takes two seconds.

@@ -190,7 +190,6 @@ func TestPrune_RenewsWhileDeletionIsRefused(t *testing.T) {
 		"retention: {period: 1h}":  {exitRefused, 1, []string{"TooShort", "Records renewed: 1"}},
 		"pruning: {suspend: true}": {exitRefused, 1, []string{"Suspended", "Records renewed: 1"}},
 		"suspend: true":            {exitRefused, 0, []string{"Suspended"}},
-		"pruning: {dryRun: true}":  {exitDone, 0, []string{"Would renew 1 ", "upper bound", "ignores renewal and holds"}},
 	} {
 		t.Run(spec, func(t *testing.T) {
 			t.Parallel()
@@ -199,6 +198,60 @@ func TestPrune_RenewsWhileDeletionIsRefused(t *testing.T) {
 			mustHaveRecords(t, url, 1000, want.renewed)
 		})
 	}
+}
+
+func TestPrune_DryRunCountsWhilePruningIsSuspended(t *testing.T) {
+	t.Parallel()
+	url, file := newApplication(t), writeManifest(t, withFailureQueue(inInboxDatabase)+"pruning: {suspend: true}")
+	finish(t, command(url, "prune", "--dry-run", "-f", file), nil).
+		must(t, exitDone, "Would renew 1 ", "Would delete 1000 ", "upper bound", "ignores renewal and holds")
+	mustHaveRecords(t, url, 1000, 0)
+	must.Equal(t, pgtest.ValueAt[int](t, url, "SELECT count(*) FROM messenger_inbox"), 1000, "rows, including leases")
+}
+
+func TestPrune_WorksAndThenFailsUnlessReady(t *testing.T) {
+	t.Parallel()
+	const businessKey = "businessKeys: [{table: payments, columns: [reference]}]"
+	renewing, deleting := newApplication(t), newExpiredInbox(t, 30)
+	for _, url := range []string{renewing, deleting} {
+		pgtest.ExecuteAt(t, url, "CREATE TABLE payments (reference text NOT NULL)")
+	}
+	file := writeManifest(t, withFailureQueue(inInboxDatabase)+businessKey)
+	o := finish(t, command(renewing, "prune", "--quiet", "-f", file), nil).must(t, exitFailure)
+	must.Contain(t, o.stderr, "would not be Ready (BusinessKeyMissing)", "payments")
+	mustHaveRecords(t, renewing, 1000, 1)
+
+	report := pruneWith(t, deleting, businessKey).must(t, exitFailure).report(t)
+	must.Equal(t, report.Result, pruner.ResultFailed)
+	must.Equal(t, report.Reason, v1alpha1.ReasonBusinessKeyMissing)
+	must.Equal(t, report.RowsDeleted, 30)
+
+	pgtest.ExecuteAt(t, deleting, "CREATE UNIQUE INDEX ON payments (reference)")
+	pruneWith(t, deleting, businessKey).must(t, exitDone)
+}
+
+// The manifest declares no queue, so only the catalog reveals that there are records to renew.
+func TestPrune_FailsIfQueueTablesCannotBeListed(t *testing.T) {
+	t.Parallel()
+	url := newApplication(t)
+	role := pgtest.NewRole(t, url, "GRANT ALL ON messenger_inbox, messenger_messages TO {role}",
+		"REVOKE EXECUTE ON FUNCTION pg_catalog.arraycontains FROM PUBLIC") // The search for queue tables calls it.
+	o := pruneWith(t, role.URL, "discardsFailedMessages: true, transports: [{name: orders, type: amqp}]").must(t, exitRefused)
+	must.Contain(t, o.stderr, "arraycontains")
+	mustHaveRecords(t, url, 1000, 0)
+}
+
+func TestPrune_FailsOnceAfterPauseThatAnotherWriterCovered(t *testing.T) {
+	t.Parallel()
+	url, spec := newApplication(t), withFailureQueue(inInboxDatabase)
+	pruneWith(t, url, spec).must(t, exitDone)
+	for range 2 {
+		ageLeases(t, url, 4*24*time.Hour)
+		finish(t, command(url, pruneArgs(t, spec, "--lease", testLease)...), nil).must(t, exitDone)
+	}
+	pruneWith(t, url, spec).must(t, exitFailure, "only if another writer scanned the same queues throughout", "audit --list")
+	finish(t, command(url, "check", "-f", writeManifest(t, spec)), nil).must(t, exitDone, "RecordsProtected   True")
+	pruneWith(t, url, spec).must(t, exitDone)
 }
 
 func TestPrune_RenewsWhileDatabaseForbidsDeletion(t *testing.T) {
@@ -278,7 +331,7 @@ func TestPrune_JobFindsTableWithObservingRole(t *testing.T) {
 	writer := pgtest.NewRole(t, url, "GRANT ALL ON messenger_inbox TO {role}")
 	reader := pgtest.NewRole(t, url, "GRANT SELECT ON messenger_inbox, messenger_messages TO {role}")
 	inbox := must.Get(manifest.Read(writeManifest(t, ""))).Or(t)[0]
-	config := *standalone.PlanPruning(t.Context(), inbox, runconfig.Env{"INBOX_DATABASE_URL": url}).Run
+	config := *standalone.PlanPruning(t.Context(), inbox, runconfig.Env{"INBOX_DATABASE_URL": url}, false).Run
 	config.Database = &v1alpha1.DatabaseSpec{
 		SecretRef: v1alpha1.SecretKeyReference{Name: "reader"}, PruningSecretRef: &v1alpha1.SecretKeyReference{Name: "writer"},
 	}
@@ -387,32 +440,35 @@ func TestCheck_ScansWithoutWriting(t *testing.T) {
 
 func TestCheck_FailsOnIncompleteScan(t *testing.T) {
 	t.Parallel()
-	for sql, reason := range map[string]string{
-		"DROP TABLE messenger_messages":                            "RenewalIncomplete",
-		"UPDATE messenger_messages SET headers = '[]', body = 'x'": "UnreadableMessages",
+	for sql, want := range map[string]struct{ reason, cause string }{
+		"DROP TABLE messenger_messages": {"RenewalIncomplete", "would not be pruned (RenewalIncomplete): The last scan"},
+		"UPDATE messenger_messages SET headers = '[]', body = 'x'": {
+			"UnreadableMessages", "would not be pruned: it found 1 message with no readable id",
+		},
 	} {
 		url := newApplication(t)
 		pgtest.ExecuteAt(t, url, sql)
-		finish(t, command(url, "check", "-f", writeManifest(t, withFailureQueue(inInboxDatabase))), nil).
-			must(t, exitFailure, reason, "would not be pruned")
+		o := finish(t, command(url, "check", "-f", writeManifest(t, withFailureQueue(inInboxDatabase))), nil)
+		must.Contain(t, o.must(t, exitFailure, want.reason).stderr, "inbox: orders "+want.cause)
 	}
 }
 
-func TestCheck_ReportsOverdueRenewal(t *testing.T) {
+func TestCheck_ReportsOverdueRenewalOnlyWithLease(t *testing.T) {
 	t.Parallel()
-	url, spec := newApplication(t), withFailureQueue(inInboxDatabase)
-	editScanState(t, url, spec, pruneWith(t, url, spec).report(t), func(s *redelivery.ScanState) {
-		s.LastScan = s.LastScan.AddDate(0, 0, -8)
-	})
-	run := func() outcome { return finish(t, command(url, "check", "-f", writeManifest(t, spec)), nil) }
-	run().must(t, exitFailure, "RenewalOverdue")
+	url, file := newApplication(t), writeManifest(t, withFailureQueue(inInboxDatabase))
+	run := func(arguments ...string) outcome {
+		return finish(t, command(url, append(arguments, "-f", file)...), nil)
+	}
+	run("check").must(t, exitDone, "RecordsRenewed     Unknown")
+	run("check", "--lease", testLease).must(t, exitDone, "RecordsRenewed     Unknown")
+	run("prune").must(t, exitDone)
+	run("prune", "--lease", testLease).must(t, exitDone)
+	run("check", "--lease", testLease).must(t, exitDone, "RecordsRenewed     True")
 
-	// An operator takes over from the manual runs. Its claim is not enough: it must scan.
-	conn := pgtest.Connect(t, url)
-	table := leasetable.New(publicTable(), must.Get(dbschema.Inspect(t.Context(), conn, publicTable())).Or(t))
-	claim := lease.Claim{ID: testLease, Transports: []string{"orders"}, Retention: time.Hour, Scope: "failed"}
-	must.Succeed(t, table.Publish(t.Context(), conn, claim))
-	run().must(t, exitFailure, "RenewalOverdue")
-	finish(t, command(url, pruneArgs(t, spec, "--lease", testLease)...), nil).must(t, exitDone)
-	run().must(t, exitDone)
+	ageLeases(t, url, 8*24*time.Hour)
+	o := run("check").must(t, exitDone, "RecordsRenewed     Unknown",
+		"(this manifest) last scanned its queues at 2", "Lease "+testLease+" last scanned its queues at 2")
+	must.Equal(t, strings.Contains(o.stdout, v1alpha1.ReasonRenewalOverdue), false, o.stdout)
+	must.Contain(t, run("check", "--lease", testLease).must(t, exitFailure).stderr,
+		"inbox: orders has missed its renewal deadline (RenewalOverdue): Renewal was due at")
 }

@@ -8,7 +8,7 @@ const behindTolerance = 24 * time.Hour
 // updateBehind records since when the covered transports have had a record that is long expired. The time
 // is part of the state, so that the alert InboxPruningBehind survives a restart of the manager.
 func (e *evaluation) updateBehind() {
-	paused := e.Spec.Suspend || e.Spec.Pruning.Suspend || e.Spec.Pruning.DryRun
+	paused := e.Spec.Suspend || e.Spec.Pruning.Suspend
 	sampled := e.facts.Records.Sample != nil
 	switch {
 	case paused, sampled && !e.hasLongExpiredRecord():

@@ -18,20 +18,18 @@ func TestEvaluate_RecordsSinceWhenPruningIsBehind(t *testing.T) {
 	must.Equal(t, behind.State.BehindSince.Equal(start), true, "25 hours after the record expired")
 
 	for name, test := range map[string]struct {
-		records         RecordFacts
-		suspend, dryRun bool
-		behind          bool
+		records RecordFacts
+		suspend bool
+		behind  bool
 	}{
 		"still behind":      {records: oldest(125), behind: true},
 		"no sample":         {behind: true},
 		"expired for a day": {records: oldest(123)},
 		"no covered record": {records: RecordFacts{Sample: &lossdetect.Sample{}}},
 		"suspended":         {records: oldest(125), suspend: true},
-		"dry run":           {records: oldest(125), dryRun: true},
 	} {
 		stored := behind.DeepCopy() // A restarted manager has only the resource.
 		stored.Spec.Pruning.Suspend = test.suspend
-		stored.Spec.Pruning.DryRun = test.dryRun
 		since := Evaluate(stored, &Facts{Records: test.records}, start.Add(time.Hour)).State.BehindSince
 		must.Equal(t, since.Equal(start), test.behind, name)
 		must.Equal(t, since.IsZero(), !test.behind, name)

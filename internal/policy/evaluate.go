@@ -24,7 +24,7 @@ type Decision struct {
 
 	// StopRun is true if the active pruning Job must be deleted.
 	StopRun bool
-	// StartRun is the pruning run to start now, or nil. It only renews unless MayDelete is true.
+	// StartRun is the pruning run to start now, or nil. It deletes only if MayDelete is true.
 	StartRun *Run
 	// PublishLease is the claim to write to the table, or nil.
 	PublishLease *lease.Claim

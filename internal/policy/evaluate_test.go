@@ -92,7 +92,7 @@ func (w *world) startRun() *ActiveRun {
 func (w *world) endRun(result v1alpha1.PruningRun) *world {
 	jobs := &w.facts.Cluster.Pruning
 	result.Job, result.CompletedAt.Time = jobs.Active.Job, w.now
-	jobs.Active, jobs.Ended, jobs.Sequence.Recorded = nil, []EndedRun{{&result, true}}, jobs.Sequence.Created
+	jobs.Active, jobs.Ended, jobs.Sequence.Recorded = nil, []EndedRun{{Result: &result, MayHaveStarted: true}}, jobs.Sequence.Created
 	return w.step()
 }
 
@@ -264,6 +264,7 @@ func TestEvaluate_ReportsRenewalThatCannotRun(t *testing.T) {
 	w := newWorld(t, ordinary).step()
 	w.startRun()
 	scan := &v1alpha1.ScanResult{Queues: []v1alpha1.ScannedQueue{{Source: "messenger_messages"}}}
+	w.scannedAt(start)
 	w.endRun(v1alpha1.PruningRun{Result: v1alpha1.RunDone, Scan: scan})
 	w.mustBe(v1alpha1.ConditionRecordsRenewed, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
 

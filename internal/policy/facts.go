@@ -187,6 +187,8 @@ type EndedRun struct {
 	Result *v1alpha1.PruningRun
 	// MayHaveStarted is false if no pod has reached a node.
 	MayHaveStarted bool
+	// DryRun is true if the run only counted records.
+	DryRun bool
 }
 
 // ActiveRun is an unfinished pruning run.

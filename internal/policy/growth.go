@@ -103,7 +103,7 @@ func (r *Resource) recordUnusedTransports(now time.Time) {
 // recordCutoff advances State.PrunedBefore to the run's cutoff, unless the run is known to have
 // deleted nothing. A killed pod may have committed deletions without reporting them.
 func (r *Resource) recordCutoff(run *v1alpha1.PruningRun) {
-	if run.DryRun || run.Cutoff == nil {
+	if run.Cutoff == nil {
 		return
 	}
 	if run.RowsDeleted > 0 || run.Uncounted {

@@ -68,7 +68,6 @@ func TestRecordCutoff_AdvancesOnPossibleDeletion(t *testing.T) {
 		"earlier cutoff":  {late, late, v1alpha1.PruningRun{Cutoff: early, RowsDeleted: 1}},
 		"nothing deleted": {early, early, v1alpha1.PruningRun{Cutoff: late}},
 		"unknown count":   {early, late, v1alpha1.PruningRun{Cutoff: late, Uncounted: true}},
-		"dry run":         {early, early, v1alpha1.PruningRun{Cutoff: late, RowsDeleted: 9, DryRun: true}},
 		"no cutoff":       {early, early, v1alpha1.PruningRun{Uncounted: true}},
 	} {
 		r := Resource{State: State{PrunedBefore: test.before}}
@@ -161,7 +160,7 @@ func TestWindowGrew_AssumesNoPruningPastOldestRecord(t *testing.T) {
 // withPrunedBefore returns the world's resource after a run that deleted records up to the cutoff.
 func withPrunedBefore(w *world, cutoff *metav1.Time) *v1alpha1.MessagingInbox {
 	run := &v1alpha1.PruningRun{Result: v1alpha1.RunDone, RowsDeleted: 1, Cutoff: cutoff}
-	return RecordRuns(w.inbox, PruningJobs{Ended: []EndedRun{{run, true}}}).MessagingInbox
+	return RecordRuns(w.inbox, PruningJobs{Ended: []EndedRun{{Result: run, MayHaveStarted: true}}}).MessagingInbox
 }
 
 func TestRecordApplicationCutoff_IgnoresRefusedPeriod(t *testing.T) {

@@ -16,7 +16,11 @@ var deletionGates = []string{
 //
 // A permitted run deletes only records that are older than both Resource.PruneAfter and the
 // safe cutoff of the queue scans. It checks the table, the clock and the leases again.
-func (e *evaluation) mayDelete() bool {
+func (e *evaluation) mayDelete() bool { return !e.Spec.Pruning.Suspend && e.mayDryRun() }
+
+// mayDryRun reports whether a run may count the records that it would delete. It ignores
+// spec.pruning.suspend, so that the count can precede the decision to resume.
+func (e *evaluation) mayDryRun() bool {
 	if e.facts.Cluster == nil {
 		return false // A run might be active.
 	}
@@ -28,12 +32,10 @@ func (e *evaluation) mayDelete() bool {
 	return e.specPermitsDeletion() && tableFits && roleMayDelete
 }
 
-// specPermitsDeletion reports whether the spec asks for pruning. With spec.pruning.dryRun, a permitted run
-// only counts.
+// specPermitsDeletion reports whether the spec asks for pruning, apart from spec.pruning.suspend.
 func (e *evaluation) specPermitsDeletion() bool {
-	suspended := e.Spec.Suspend || e.Spec.Pruning.Suspend
 	coversTransports := len(CoveredTransports(&e.Spec)) > 0
-	return !suspended && coversTransports && e.pruning.ScheduleError == nil
+	return !e.Spec.Suspend && coversTransports && e.pruning.ScheduleError == nil
 }
 
 // deletionIsHeld reports whether a warning (MaxAgeExceeded, StatusUnreadable or a long Backlog), or an
@@ -63,7 +65,7 @@ func (e *evaluation) mustStop(run *ActiveRun) bool {
 // mayRenew reports whether a run may renew records. It depends on nothing that protects records from
 // deletion, because renewal only keeps them longer, and Symfony's garbage collection does not wait.
 func (e *evaluation) mayRenew() bool {
-	if e.Spec.Suspend || e.Spec.Pruning.DryRun {
+	if e.Spec.Suspend {
 		return false
 	}
 	if !Renews(&e.Spec, e.State.QueueTables) {

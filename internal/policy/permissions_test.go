@@ -58,7 +58,6 @@ func TestEvaluate_DoubtStopsOnlyWhatItMakesUnsafe(t *testing.T) {
 		"healthy":           {"", nil, "renew delete ready", ""},
 		"suspended":         {"suspend: true", nil, "ready", "Suspended"},
 		"pruning suspended": {"pruning: {suspend: true}", nil, "renew ready", "Suspended"},
-		"dry run":           {"pruning: {dryRun: true}", nil, "delete ready", ""}, // The run only counts.
 		"invalid schedule":  {"pruning: {schedule: '61 * * * *'}", nil, "renew", "InvalidSpec"},
 		"short retention":   {"retention: {period: 1h}", nil, "renew", "TooShort"},
 		"no inbox":          {"", func(w *world) { w.inbox.Spec.Transports[0].Inbox = false }, "", "Blocked"},

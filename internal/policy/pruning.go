@@ -92,9 +92,6 @@ func pruningHealthy(spec *v1alpha1.MessagingInboxSpec, state pruningState) metav
 	case state.LastRun == nil || onlyRenewed(state.LastRun):
 		return isUnknown(conditionType, v1alpha1.ReasonPending,
 			"Waiting for a pruning run to finish. The schedule is %s (%s).", spec.Pruning.Schedule, spec.Pruning.TimeZone)
-	case state.LastRun.DryRun && !spec.Pruning.DryRun:
-		return isUnknown(conditionType, v1alpha1.ReasonPending,
-			"Job %s was a dry run. The next run deletes expired records.", state.LastRun.Job)
 	case state.HeldBy != "":
 		return withNotes(afterRun(*state.LastRun),
 			"Some expired records are kept for now. Another MessagingInbox (lease "+state.HeldBy+") shares the table, "+
@@ -126,9 +123,6 @@ func afterRun(run v1alpha1.PruningRun) metav1.Condition {
 	deleted := "deleted " + display.Count(run.RowsDeleted, "expired record")
 	if run.Uncounted {
 		deleted = fmt.Sprintf("deleted %d or more expired records", run.RowsDeleted)
-	}
-	if run.DryRun {
-		deleted = "was a dry run and counted " + display.Count(run.RowsDeleted, "expired record")
 	}
 	switch run.Result {
 	case v1alpha1.RunDone:

@@ -23,10 +23,6 @@ func TestPruningHealthy_ReportsLastRun(t *testing.T) {
 			v1alpha1.PruningRun{Result: v1alpha1.RunDone, RowsDeleted: 5}, metav1.ConditionTrue,
 			v1alpha1.ReasonSucceeded, "Job a deleted 5 expired records.",
 		},
-		"a dry run": {
-			v1alpha1.PruningRun{Result: v1alpha1.RunDone, RowsDeleted: 5, DryRun: true}, metav1.ConditionTrue,
-			v1alpha1.ReasonSucceeded, "dry run and counted 5 expired records",
-		},
 		"with work left": {
 			v1alpha1.PruningRun{Result: v1alpha1.RunTimeLimit, RowsDeleted: 5, Message: "a replica lagged"}, metav1.ConditionTrue,
 			v1alpha1.ReasonRunIncomplete, "did not finish. a replica lagged",
@@ -45,18 +41,9 @@ func TestPruningHealthy_ReportsLastRun(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			test.run.Job = "a"
-			own := spec.DeepCopy()
-			own.Pruning.DryRun = test.run.DryRun
-			mustBe(t, pruningHealthy(own, pruningState{LastRun: &test.run}), test.status, test.reason, test.says)
+			mustBe(t, pruningHealthy(spec, pruningState{LastRun: &test.run}), test.status, test.reason, test.says)
 		})
 	}
-}
-
-func TestPruningHealthy_IgnoresStaleDryRun(t *testing.T) {
-	spec := declared(t, "transports: [{name: orders, type: amqp}]")
-	run := v1alpha1.PruningRun{Job: "a", Result: v1alpha1.RunDone, RowsDeleted: 5, DryRun: true}
-	mustBe(t, pruningHealthy(spec, pruningState{LastRun: &run}), metav1.ConditionUnknown, v1alpha1.ReasonPending,
-		"Job a was a dry run. The next run deletes")
 }
 
 func TestPruningHealthy_NamesLeaseThatHoldsDeletion(t *testing.T) {

@@ -106,13 +106,15 @@ func (e *evaluation) updateRenewal() {
 		return
 	}
 	state := leases.ScanState(e.Lease, e.Renewal.Scope)
-	if e.ownsManifestLease() {
-		state = e.manifestScanState(*leases, state)
-	}
 	if e.facts.Standalone && state.LastScan.IsZero() {
 		return // A manifest has no deadline for its first scan.
 	}
 	e.Status.Renewal = renewalStatus(&e.Spec, e.Renewal.Policy, state, e.Status.Renewal, e.clock)
+	if e.ownsManifestLease() {
+		// A manifest does not say who runs it, or when. Its run reports a missed deadline itself.
+		e.Status.Renewal.Deadline = nil
+		e.Status.Renewal.LastLateScan = nil
+	}
 }
 
 // renewalStatus describes the scan state. previous is the last status, or nil.
@@ -125,7 +127,7 @@ func renewalStatus(
 		status.HoldUntil = timeOrNil(state.HoldUntil)
 	}
 	previous = cmp.Or(previous, &v1alpha1.RenewalStatus{})
-	switch late := timeOrNil(state.LastMissed()); {
+	switch late := timeOrNil(state.LastLate); {
 	case previous.Deadline.Before(status.LastScan): // A run does not know the deadline of the first scan.
 		status.LastLateScan = status.LastScan
 	case late != nil && (previous.LastScan == nil || previous.LastScan.Before(late)):
@@ -157,7 +159,7 @@ func (f pruningState) lastScan() *v1alpha1.ScanResult {
 	switch run := f.LastRun; {
 	case obstacle != "":
 		return &v1alpha1.ScanResult{Problem: "the run could not start. " + obstacle}
-	case run == nil || run.DryRun:
+	case run == nil:
 		return nil
 	case run.Scan == nil && (run.Result == v1alpha1.RunFailed || run.Result == v1alpha1.RunRefused):
 		return &v1alpha1.ScanResult{Problem: fmt.Sprintf("Job %s: %s", run.Job, run.Message)}
@@ -184,14 +186,11 @@ func (e *evaluation) recordsRenewed() metav1.Condition {
 	if renewed.Status == metav1.ConditionFalse {
 		return renewed
 	}
-	status := e.Status.Renewal
-	hasScanned := status != nil && status.LastScan != nil
-	if e.facts.Standalone && hasScanned {
-		renewed = e.lastRenewal(status, renewed)
+	if e.facts.Standalone && renewed.Status == metav1.ConditionTrue {
+		renewed = e.lastRenewal()
 	}
-	alreadyStopped := renewed.Status == metav1.ConditionFalse || renewed.Reason == v1alpha1.ReasonSuspended
 	preventsRuns := database.Inspected && !database.Schema.Renewable
-	if alreadyStopped || !preventsRuns {
+	if renewed.Reason == v1alpha1.ReasonSuspended || !preventsRuns {
 		return renewed
 	}
 	gate := v1alpha1.ConditionSchemaReady
@@ -201,22 +200,16 @@ func (e *evaluation) recordsRenewed() metav1.Condition {
 	return isUnknown(renewed.Type, v1alpha1.ReasonBlocked, "Nothing is renewed while %s is False.", gate)
 }
 
-// lastRenewal is RecordsRenewed for a check, which cannot know whether runs continue. Runs from cron have
-// no alerts, so they are overdue well before the deadline. status.LastScan must be set.
-func (e *evaluation) lastRenewal(status *v1alpha1.RenewalStatus, renewed metav1.Condition) metav1.Condition {
+// lastRenewal is RecordsRenewed for a check that found a stored scan and no problem. Only the lease of a
+// deployed resource has a deadline, which shows that runs continue.
+func (e *evaluation) lastRenewal() metav1.Condition {
+	const conditionType = v1alpha1.ConditionRecordsRenewed
+	status := e.Status.Renewal
 	last := "Records were last renewed at " + instantText(status.LastScan.Time)
-	next := "Run inbox prune every hour."
-	if renewed.Reason == v1alpha1.ReasonSuspended {
-		next = renewed.Message
+	if e.ownsManifestLease() {
+		return isUnknown(conditionType, v1alpha1.ReasonPending, "%s. A check cannot tell whether runs continue.%s", last, holdNote(status))
 	}
-	switch {
-	case e.ownsManifestLease() && e.clock.Sub(status.LastScan.Time) > maxCronPause:
-		return isFalse(renewed.Type, v1alpha1.ReasonRenewalOverdue, "%s, over a day ago. %s", last, next)
-	case renewed.Status == metav1.ConditionTrue:
-		return isTrue(renewed.Type, v1alpha1.ReasonSucceeded, "%s.%s", last, holdNote(status))
-	default:
-		return renewed
-	}
+	return isTrue(conditionType, v1alpha1.ReasonSucceeded, "%s.%s", last, holdNote(status))
 }
 
 // holdNote returns a space and a sentence about the hold, or "".
@@ -240,43 +233,42 @@ func renewalCondition(
 	if scanFailed(scan) {
 		problem = "The last scan of the queues is incomplete, so some records may not be renewed: " + strings.TrimSuffix(scan.Problem, ".") + "."
 	}
-	paused := spec.Suspend || spec.Pruning.DryRun
-	resume := "Set spec.pruning.dryRun to false to resume."
-	if spec.Suspend {
-		resume = "Set spec.suspend to false to resume."
-	}
+	const resume = "Set spec.suspend to false to resume."
 	switch {
 	case status.Deadline != nil && now.After(status.Deadline.Time):
 		next := cmp.Or(problem, checkBeforeRetry)
-		if paused {
+		if spec.Suspend {
 			next = resume
 		}
 		return isFalse(conditionType, v1alpha1.ReasonRenewalOverdue,
 			"Renewal was due at %s, so Symfony may have deleted records of waiting messages. %s",
 			instantText(status.Deadline.Time), next)
-	case paused:
+	case spec.Suspend:
 		return isUnknown(conditionType, v1alpha1.ReasonSuspended, "Renewal is suspended. %s", resume)
 	case problem != "":
 		return isFalse(conditionType, v1alpha1.ReasonRenewalIncomplete, "%s", problem)
-	case status.LastScan == nil && len(scan.Queues) == 0:
+	case status.LastScan != nil:
+		return isTrue(conditionType, v1alpha1.ReasonSucceeded, "The records of %s are renewed.%s", scannedMessages(scan), holdNote(status))
+	case len(scan.Queues) > 0: // The scan was read-only, or the table has been reset since.
+		return isUnknown(conditionType, v1alpha1.ReasonPending,
+			"The records of %s can be renewed, but the lease has no scan yet.", scannedMessages(scan))
+	default:
 		return isUnknown(conditionType, v1alpha1.ReasonPending, "No scan of the queues has completed yet.")
 	}
+}
+
+// scannedMessages names the messages whose records a scan renews, as in "the messages in public.failed".
+func scannedMessages(scan *v1alpha1.ScanResult) string {
 	var sources []string
 	for _, queue := range scan.Queues {
 		sources = append(sources, queue.Source)
 	}
 	slices.Sort(sources)
-	verb := "are"
-	if status.LastScan == nil { // as after the read-only scan of inbox check
-		verb = "can be"
-	}
-	messages := "messages"
+	messages := "the messages"
 	if scan.Unreadable > 0 {
-		messages = "readable messages"
+		messages = "the readable messages"
 	}
-	message := fmt.Sprintf("The records of the %s in %s %s renewed.", messages,
-		cmp.Or(joinNames(slices.Compact(sources)), "the scanned queues"), verb)
-	return isTrue(conditionType, v1alpha1.ReasonSucceeded, "%s%s", message, holdNote(status))
+	return messages + " in " + cmp.Or(joinNames(slices.Compact(sources)), "the scanned queues")
 }
 
 // unverifiedMaxAges returns a caveat that lists the unscanned failure transports, or "".

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/redelivery"
@@ -186,8 +188,19 @@ func TestRecordsRenewed_ReportsJobThatCannotStart(t *testing.T) {
 }
 
 func TestRecordsRenewed_NamesFieldThatSuspendsRenewal(t *testing.T) {
-	for setting, field := range map[string]string{"suspend: true": "spec.suspend", "pruning: {dryRun: true}": "spec.pruning.dryRun"} {
-		spec := declared(t, withFailureQueue("type: doctrine")+setting)
-		must.Contain(t, renewalCondition(spec, nil, nil, time.Time{}).Message, "Set "+field+" to false")
-	}
+	spec := declared(t, withFailureQueue("type: doctrine")+"suspend: true")
+	must.Contain(t, renewalCondition(spec, nil, nil, time.Time{}).Message, "Set spec.suspend to false")
+}
+
+func TestRecordsRenewed_IsTrueOnlyAfterStoredScan(t *testing.T) {
+	w := newWorld(t, ordinary).step()
+	empty := w.facts.Leases.Current
+	w.startRun()
+	scan := &v1alpha1.ScanResult{Queues: []v1alpha1.ScannedQueue{{Source: "messenger_messages"}}} // It renewed no record.
+	w.scannedAt(start)
+	w.endRun(v1alpha1.PruningRun{Result: v1alpha1.RunDone, Scan: scan})
+	w.mustBe(v1alpha1.ConditionRecordsRenewed, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
+
+	w.facts.Leases.Current = empty // The table is reset.
+	w.step().mustBe(v1alpha1.ConditionRecordsRenewed, metav1.ConditionUnknown, v1alpha1.ReasonPending, "the lease has no scan")
 }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/messaginginbox/operator/api/v1alpha1"
 )
 
@@ -39,8 +41,18 @@ func (r *Resource) refuseInvalidRequest() {
 		r.refuseRequest("The annotation " + v1alpha1.RequestAnnotation + " must start with prune@ or dry-run@.")
 	case r.Spec.Suspend:
 		r.refuseRequest("spec.suspend is true. Resume the resource first.")
-	case kind == v1alpha1.RequestPrune && r.Spec.Pruning.DryRun:
-		r.refuseRequest("spec.pruning.dryRun is true. Set it to false to delete records.")
+	}
+}
+
+// mayStartRequest reports whether a run is requested and permitted.
+func (e *evaluation) mayStartRequest() bool {
+	switch e.pendingRequest() {
+	case v1alpha1.RequestPrune:
+		return e.MayDelete
+	case v1alpha1.RequestDryRun:
+		return e.mayDryRun()
+	default:
+		return false
 	}
 }
 
@@ -51,13 +63,24 @@ func (e *evaluation) explainRefusals() {
 	if cluster == nil {
 		return
 	}
-	cause := cmp.Or(e.failingGate(), deletionHold(e.Status.Warnings), e.condition(v1alpha1.ConditionPruningHealthy))
 	if !e.MayDelete {
-		e.Refusal = cause
+		e.Refusal = e.refusalCause(&e.Spec)
 	}
-	if e.pruningRequested() && (!e.MayDelete || cluster.Pruning.StartRejection != "") {
-		e.refuseRequest(fmt.Sprintf("%s is %s (%s). %s", cause.Type, cause.Status, cause.Reason, cause.Message))
+	canStart := e.mayStartRequest() && cluster.Pruning.StartRejection == ""
+	if !e.pruningRequested() || canStart {
+		return
 	}
+	spec := e.Spec
+	if e.pendingRequest() == v1alpha1.RequestDryRun {
+		spec.Pruning.Suspend = false // It does not stop a dry run, and would hide the cause.
+	}
+	cause := e.refusalCause(&spec)
+	e.refuseRequest(fmt.Sprintf("%s is %s (%s). %s", cause.Type, cause.Status, cause.Reason, cause.Message))
+}
+
+// refusalCause returns the condition that explains why a run of the spec cannot delete.
+func (e *evaluation) refusalCause(spec *v1alpha1.MessagingInboxSpec) *metav1.Condition {
+	return cmp.Or(e.failingGate(), deletionHold(e.Status.Warnings), new(pruningHealthy(spec, e.pruning)))
 }
 
 func (r *Resource) refuseRequest(message string) {

@@ -54,14 +54,12 @@ func (d *Decision) recordPruningRuns(jobs PruningJobs) {
 		} else {
 			d.finishRequest(result.Job, string(result.Result), result.Message)
 		}
-		if result.DryRun && !d.Spec.Pruning.DryRun {
-			continue // A requested dry run must not hide the last real result.
+		if run.DryRun {
+			continue // A dry run must not hide the last real result.
 		}
 		d.Status.Pruning = cmp.Or(d.Status.Pruning, &v1alpha1.PruningStatus{})
 		d.Status.Pruning.LastRun = new(*result)
-		if !result.DryRun {
-			d.Status.Pruning.RowsDeleted += result.RowsDeleted
-		}
+		d.Status.Pruning.RowsDeleted += result.RowsDeleted
 		if result.Result != v1alpha1.RunStopped || run.MayHaveStarted {
 			d.recordCutoff(result)
 		}
@@ -108,11 +106,13 @@ func (e *evaluation) planRuns() {
 		e.State.OverdueJob = e.storedJobs + 1
 	}
 	e.Status.Pruning.NextRun = nil
+	tickPassed := false
 	if e.MayDelete || e.MayRenew {
 		ticks := Schedule(e.MessagingInbox)
 		e.Status.Pruning.NextRun = &metav1.Time{Time: ticks.Next(e.now)}
-		e.StartRun = e.dueRun(ticks.Next(e.lastStart()))
+		tickPassed = !ticks.Next(e.lastStart()).After(e.now)
 	}
+	e.StartRun = e.dueRun(tickPassed)
 }
 
 // falseGate returns the first deletion gate that is False, or nil. A gate is Unknown only after an earlier
@@ -150,9 +150,9 @@ func (e *evaluation) superviseRun(run *ActiveRun, stopRejection string) {
 	}
 }
 
-// dueRun returns the requested or scheduled run to start now, or nil. tick is the first scheduled time
-// after the last run, so missed ticks result in one run.
-func (e *evaluation) dueRun(tick time.Time) *Run {
+// dueRun returns the requested or scheduled run to start now, or nil. tickPassed is true if a scheduled
+// time has passed since the last run, so missed ticks result in one run.
+func (e *evaluation) dueRun(tickPassed bool) *Run {
 	// Symfony may delete the record of a waiting message at any moment, so the first renewal does not
 	// wait for a tick.
 	firstRenewal := e.MayRenew && e.State.PruneJobs.LastStart == 0
@@ -161,9 +161,9 @@ func (e *evaluation) dueRun(tick time.Time) *Run {
 		return nil
 	case e.MayRenew && e.State.PruneJobs.Created < e.State.OverdueJob: // before a request, which may be for a dry run
 		return &Run{}
-	case e.MayDelete && e.pruningRequested():
+	case e.mayStartRequest():
 		return &Run{Requested: true, DryRun: e.pendingRequest() == v1alpha1.RequestDryRun}
-	case firstRenewal || !tick.After(e.now):
+	case firstRenewal || tickPassed:
 		return &Run{}
 	default:
 		return nil

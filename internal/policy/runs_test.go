@@ -70,8 +70,9 @@ func TestEvaluate_ReportsWhyNothingIsScheduled(t *testing.T) {
 func TestEvaluate_RefusesUnsafeRequest(t *testing.T) {
 	for _, test := range []struct{ spec, kind, want string }{
 		{"suspend: true", v1alpha1.RequestPrune, "spec.suspend"},
-		{"pruning: {suspend: true}", v1alpha1.RequestDryRun, "spec.pruning.suspend"},
-		{"pruning: {dryRun: true}", v1alpha1.RequestPrune, "spec.pruning.dryRun"},
+		{"suspend: true", v1alpha1.RequestDryRun, "spec.suspend"},
+		{"pruning: {suspend: true}", v1alpha1.RequestPrune, "spec.pruning.suspend"},
+		{"pruning: {suspend: true}\n  retention: {period: 1h}", v1alpha1.RequestDryRun, "RetentionSafe is False (TooShort)"},
 		{"retention: {period: 1h}", v1alpha1.RequestPrune, "RetentionSafe is False (TooShort)"},
 		{"schema: {policy: Observe}", v1alpha1.RequestDryRun, "SchemaReady is False"},
 		{"", "drill", "must start with prune@ or dry-run@"},
@@ -179,4 +180,26 @@ func (w *world) addScanState(state redelivery.ScanState) {
 	for _, write := range leases.AdvanceScan(w.Lease, w.Renewal.Scope, nil, advance, lease.Completeness{}) {
 		leases.Add(write.ID, state.LastScan)
 	}
+}
+
+func TestEvaluate_StartsDryRunWhilePruningIsSuspended(t *testing.T) {
+	for _, transports := range []string{ordinary, "transports: [{name: orders, type: amqp}]\n  "} {
+		w := newWorld(t, transports+"pruning: {suspend: true}").annotate(v1alpha1.RequestAnnotation, v1alpha1.RequestDryRun+"@1")
+		must.Equal(t, w.Status.LastRequest, nil, transports)
+		must.Equal(t, *w.StartRun, Run{Requested: true, DryRun: true}, transports)
+		must.Equal(t, w.MayDelete, false, transports)
+	}
+}
+
+func TestEvaluate_NamesWhyDryRunIsRefusedWhilePruningIsSuspended(t *testing.T) {
+	w := newWorld(t, ordinary+"pruning: {suspend: true}")
+	w.facts.Cluster.Pruning.StartRejection = "exceeded quota"
+	must.Contain(t, w.annotate(v1alpha1.RequestAnnotation, v1alpha1.RequestDryRun+"@1").Status.LastRequest.Message, "exceeded quota")
+}
+
+func TestRecordRuns_KeepsDryRunOutOfPruningStatus(t *testing.T) {
+	run := v1alpha1.PruningRun{Result: v1alpha1.RunDone, Cutoff: hoursAgo(100), RowsDeleted: 9}
+	d := RecordRuns(newWorld(t, ordinary).inbox, PruningJobs{Ended: []EndedRun{{Result: &run, MayHaveStarted: true, DryRun: true}}})
+	must.Equal(t, d.Status.Pruning, nil)
+	must.Equal(t, d.State.PrunedBefore, nil)
 }

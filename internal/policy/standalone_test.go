@@ -2,6 +2,7 @@ package policy
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -9,9 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
-	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -22,31 +21,26 @@ func newCheck(t *testing.T, spec, leaseID string) *world {
 	return w
 }
 
-func TestRecordsRenewed_ReportsOverdueRunFromCron(t *testing.T) {
+func TestRecordsRenewed_JudgesScheduleOnlyOfNamedLease(t *testing.T) {
+	const lastScan, pastDeadline = "last renewed at 2026-05-04T12:00:00Z", 240 * time.Hour
 	for name, test := range map[string]struct {
-		leaseID string
-		pause   time.Duration
-		status  metav1.ConditionStatus
-		reason  string
+		leaseID      string
+		pause        time.Duration
+		status       metav1.ConditionStatus
+		reason, says string
 	}{
-		"daily run":         {"", 25 * time.Hour, metav1.ConditionTrue, v1alpha1.ReasonSucceeded},
-		"missed run":        {"", 25*time.Hour + time.Second, metav1.ConditionFalse, v1alpha1.ReasonRenewalOverdue},
-		"deployed resource": {"0123456789", 120 * time.Hour, metav1.ConditionTrue, v1alpha1.ReasonSucceeded},
+		"manifest that just ran": {"", time.Minute, metav1.ConditionUnknown, v1alpha1.ReasonPending, lastScan},
+		"manifest that stopped":  {"", pastDeadline, metav1.ConditionUnknown, v1alpha1.ReasonPending, lastScan},
+		"resource in time":       {"0123456789", 120 * time.Hour, metav1.ConditionTrue, v1alpha1.ReasonSucceeded, lastScan},
+		"resource that stopped":  {"0123456789", pastDeadline, metav1.ConditionFalse, v1alpha1.ReasonRenewalOverdue, "was due at"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newCheck(t, "", test.leaseID).step()
 			w.scannedAt(start)
-			mustBe(t, conditionOf(w.advance(test.pause).Decision, v1alpha1.ConditionRecordsRenewed), test.status, test.reason,
-				"last renewed at 2026-05-04T12:00:00Z")
+			w.advance(test.pause).mustBe(v1alpha1.ConditionRecordsRenewed, test.status, test.reason, test.says)
+			must.Equal(t, slices.Contains(w.warnings(), v1alpha1.ReasonRenewalOverdue), test.status == metav1.ConditionFalse)
 		})
 	}
-}
-
-func TestRecordsRenewed_ReportsForgottenDryRunFromCron(t *testing.T) {
-	w := newCheck(t, "pruning: {dryRun: true}", "").step()
-	w.scannedAt(start)
-	mustBe(t, conditionOf(w.advance(26*time.Hour).Decision, v1alpha1.ConditionRecordsRenewed),
-		metav1.ConditionFalse, v1alpha1.ReasonRenewalOverdue, "Set spec.pruning.dryRun to false")
 }
 
 func TestRetentionSafe_NamesNoScheduleThatManifestOmits(t *testing.T) {
@@ -94,68 +88,6 @@ func TestEvaluate_OffersNoClusterStepToManifest(t *testing.T) {
 	}
 }
 
-// storeScan adds a scan to the leases.
-func (w *world) storeScan(id string, at time.Time, sources ...string) {
-	leases := w.facts.Leases.Current
-	var parsed []queuestate.Source
-	for _, source := range sources {
-		parsed = append(parsed, queuestate.ParseSource(source))
-	}
-	scan := func(redelivery.ScanState, time.Time) redelivery.ScanState { return redelivery.ScanState{LastScan: at} }
-	for _, write := range leases.AdvanceScan(id, w.Renewal.Scope, parsed, scan, lease.Completeness{}) {
-		leases.Add(write.ID, at)
-	}
-}
-
-func TestRecordsRenewed_AsksWhetherAnyLeaseScannedTheQueues(t *testing.T) {
-	const (
-		table  = "public.messenger_messages"
-		stream = "stream failed at redis:6379"
-		never  = time.Duration(0)
-		recent = 25 * time.Hour
-		old    = 26 * time.Hour
-		trial  = 240 * time.Hour
-	)
-	for name, test := range map[string]struct {
-		spec, leaseID string
-		queues        []string
-		own, other    time.Duration // the ages of the last scans
-		overdue       bool
-	}{
-		"never scanned":                  {queues: []string{table}},
-		"renamed, and cron runs":         {queues: []string{table}, own: time.Hour, other: trial},
-		"renamed, then cron stopped":     {queues: []string{table}, own: old, other: trial, overdue: true},
-		"renamed, and never run":         {queues: []string{table}, other: old, overdue: true},
-		"the operator has taken over":    {queues: []string{table}, own: trial, other: recent},
-		"the operator has stopped too":   {queues: []string{table}, own: trial, other: old, overdue: true},
-		"the operator omits a table":     {queues: []string{table, "public.outbox"}, own: old, other: recent, overdue: true},
-		"the stream may be another":      {queues: []string{table, stream}, own: old, other: recent, overdue: true},
-		"only others scanned the stream": {queues: []string{stream}, other: old},
-		"suspended, and taken over":      {spec: "suspend: true", own: trial, other: recent},
-		"suspended, and nothing scans":   {spec: "suspend: true", other: old, overdue: true},
-		"with --lease":                   {leaseID: "0123456789", queues: []string{table}, own: trial, other: recent, overdue: true},
-	} {
-		w := newCheck(t, test.spec, test.leaseID)
-		w.facts.Database.Schema.QueueTables = &[]string{table}
-		w.step()
-		if test.queues != nil {
-			w.facts.Scan = &v1alpha1.ScanResult{}
-		}
-		for _, source := range test.queues {
-			w.facts.Scan.Queues = append(w.facts.Scan.Queues, v1alpha1.ScannedQueue{Source: source})
-		}
-		if test.own != never {
-			w.storeScan(w.Lease, start.Add(-test.own), test.queues...)
-		}
-		if test.other != never {
-			w.storeScan("abcdef0123", start.Add(-test.other), table, stream)
-		}
-		w.inbox.Status.Renewal = nil // A check has no stored status.
-		renewed := conditionOf(w.step().Decision, v1alpha1.ConditionRecordsRenewed)
-		must.Equal(t, renewed.Reason == v1alpha1.ReasonRenewalOverdue, test.overdue, name, renewed.Message)
-	}
-}
-
 func TestRecordsRenewed_GivesTimeOfLastScanOnlyInCheck(t *testing.T) {
 	for standalone, says := range map[bool]string{true: "last renewed at", false: "in the scanned queues are renewed"} {
 		w := newWorld(t, ordinary)
@@ -168,11 +100,13 @@ func TestRecordsRenewed_GivesTimeOfLastScanOnlyInCheck(t *testing.T) {
 func TestRecordsRenewed_SaysWhatReadOnlyScanCanRenew(t *testing.T) {
 	w := newCheck(t, "", "")
 	w.facts.Scan = &v1alpha1.ScanResult{Queues: []v1alpha1.ScannedQueue{{Source: "failed"}}}
-	w.step().mustBe(v1alpha1.ConditionRecordsRenewed, metav1.ConditionTrue, v1alpha1.ReasonSucceeded,
+	w.step().mustBe(v1alpha1.ConditionRecordsRenewed, metav1.ConditionUnknown, v1alpha1.ReasonPending,
 		"of the messages in failed can be renewed")
 	w.facts.Scan.Unreadable = 1
-	w.step().mustBe(v1alpha1.ConditionRecordsRenewed, metav1.ConditionTrue, v1alpha1.ReasonSucceeded,
+	w.step().mustBe(v1alpha1.ConditionRecordsRenewed, metav1.ConditionUnknown, v1alpha1.ReasonPending,
 		"of the readable messages in failed")
+	w.facts.Scan = &v1alpha1.ScanResult{Problem: "no table"}
+	w.step().mustBe(v1alpha1.ConditionRecordsRenewed, metav1.ConditionFalse, v1alpha1.ReasonRenewalIncomplete, "no table")
 }
 
 func TestRetentionSafe_TellsCheckHowToPruneBeforeSymfony(t *testing.T) {

@@ -110,7 +110,7 @@ const terminationDelay = time.Minute
 // pruningCutoff returns the cutoff of the last run, if it has one. idle is false while a run may be deleting.
 func (r *Resource) pruningCutoff(now time.Time) (cutoff lossdetect.Cutoff, idle bool) {
 	run := cmp.Or(r.Status.Pruning, &v1alpha1.PruningStatus{}).LastRun
-	if run != nil && !run.DryRun && run.Cutoff != nil {
+	if run != nil && run.Cutoff != nil {
 		cutoff = lossdetect.Cutoff{Before: run.Cutoff.Time, Transports: CoveredTransports(&r.Spec)}
 	}
 	terminating := run != nil && run.Result == v1alpha1.RunStopped && now.Sub(run.CompletedAt.Time) < terminationDelay

@@ -40,12 +40,3 @@ func TestPruningCutoff_IsIdleOnlyIfNoPodCanBeDeleting(t *testing.T) {
 		must.Equal(t, idle, test.idle, name)
 	}
 }
-
-func TestPruningCutoff_IgnoresDryRun(t *testing.T) {
-	for dryRun, want := range map[bool]time.Time{false: hoursAgo(168).Time, true: {}} {
-		r := evaluated(t, 50, 168)
-		r.Status.Pruning = &v1alpha1.PruningStatus{LastRun: &v1alpha1.PruningRun{DryRun: dryRun, Cutoff: hoursAgo(168)}}
-		cutoff, _ := r.pruningCutoff(start)
-		must.Equal(t, cutoff.Before, want, dryRun)
-	}
-}

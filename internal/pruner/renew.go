@@ -345,7 +345,7 @@ func (n *renewer) advanceLease(ctx context.Context, outcome scanOutcome) (missed
 			IgnoredAge:      n.ignoredAge,
 			UndeclaredTable: n.foundUndeclaredTable,
 		})
-		if next.LastMissed().After(state.LastLate) {
+		if next.LastLate.After(state.LastLate) {
 			missedDeadline = policy.Deadline(state, policy.ApplicationPeriod).Truncate(time.Second)
 		}
 		return next

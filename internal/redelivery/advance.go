@@ -82,28 +82,15 @@ type ScanState struct {
 	LastIgnored time.Time
 	// LastLate is the start of the last scan that missed its deadline.
 	LastLate time.Time
-	// LastExcused is the start of the last late scan that followed ScannedByOthers.
-	LastExcused time.Time
 	// Gaps are the gaps that still affect the cutoff, oldest first.
 	Gaps []Gap
 	// Restart reports that the scans read other queues, or that records were restored since. The next scan
 	// starts a hold like a first scan, but must still meet the deadline.
 	Restart bool
-	// ScannedByOthers reports that another writer has scanned the same queues in time since LastScan. Like
-	// Restart, it is an input of the next scan only. It affects nothing but LastMissed.
-	ScannedByOthers bool
 }
 
 // LastScanUnreadable reports whether the last scan had Scan.Unreadable set. It is true before the first scan.
 func (s ScanState) LastScanUnreadable() bool { return !s.LastUnreadable.Before(s.LastScan) }
-
-// LastMissed returns the late scan to report: LastLate, or the zero time if that scan is LastExcused.
-func (s ScanState) LastMissed() time.Time {
-	if s.LastExcused.Equal(s.LastLate) {
-		return time.Time{}
-	}
-	return s.LastLate
-}
 
 // Advance returns the state after a scan. If the window is unbounded, it returns the zero state.
 func (p RenewalPolicy) Advance(previous ScanState, scan Scan) ScanState {
@@ -140,7 +127,6 @@ func (p RenewalPolicy) recordScan(previous ScanState, scan Scan) ScanState {
 		SafeCutoff:     previous.SafeCutoff,
 		LastUnreadable: previous.LastUnreadable,
 		LastLate:       previous.LastLate,
-		LastExcused:    previous.LastExcused,
 		LastIgnored:    previous.LastIgnored,
 		Gaps:           slices.Clone(previous.Gaps),
 	}
@@ -159,7 +145,6 @@ func (p RenewalPolicy) recordScan(previous ScanState, scan Scan) ScanState {
 		next.Gaps = slices.DeleteFunc(next.Gaps, func(g Gap) bool { return g.End.After(scan.End) })
 		next.LastUnreadable = earlier(next.LastUnreadable, scan.Start)
 		next.LastLate = earlier(next.LastLate, scan.Start)
-		next.LastExcused = earlier(next.LastExcused, scan.Start)
 		return next
 	}
 
@@ -167,9 +152,6 @@ func (p RenewalPolicy) recordScan(previous ScanState, scan Scan) ScanState {
 		next.Gaps = append(next.Gaps, Gap{Start: previous.LastScan, End: scan.End, Length: pause})
 		if p.ApplicationPeriod > 0 && scan.End.After(p.Deadline(previous, p.ApplicationPeriod)) {
 			next.LastLate = scan.Start
-			if previous.ScannedByOthers {
-				next.LastExcused = scan.Start
-			}
 		}
 	}
 	return next

@@ -341,16 +341,3 @@ func TestDeadline_CountsRecentGapWithOneSnapshot(t *testing.T) {
 	p.OneSnapshot = true
 	must.Equal(t, p.Deadline(scanState(200, 150, 0).withGaps(180, 200), 168*hour), atHour(298))
 }
-
-func TestAdvance_ExcusesLateScanIfOthersScanned(t *testing.T) {
-	for scannedByOthers, missed := range map[bool]time.Time{false: atHour(200), true: {}} {
-		before := scanState(80, 30, 0)
-		before.ScannedByOthers = scannedByOthers
-		after := testPolicy().Advance(before, Scan{Start: atHour(200), End: atHour(201)})
-		must.Equal(t, after.LastLate, atHour(200), scannedByOthers)
-		must.Equal(t, after.LastMissed(), missed, scannedByOthers)
-
-		next := testPolicy().Advance(after, Scan{Start: atHour(202), End: atHour(202)})
-		must.Equal(t, next.LastMissed(), missed, scannedByOthers, "at the next scan")
-	}
-}

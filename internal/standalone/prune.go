@@ -32,25 +32,35 @@ type Pruning struct {
 	// Locks names the sessions that have locked the table, or is empty.
 	Locks string
 
-	claim  *lease.Claim // nil if the lease is not to be written
-	leases leasetable.Table
+	notReady *metav1.Condition // Ready, unless it is True
+	claim    *lease.Claim      // nil if the lease is not to be written
+	leases   leasetable.Table
 }
 
 // reasonLeaseContested is the reason of a run whose manifest seems to share its lease with another.
 const reasonLeaseContested = "LeaseContested"
 
-// PlanPruning evaluates a manifest like Manifests, but leaves the scan of the queues to the run.
-func PlanPruning(ctx context.Context, inbox *v1alpha1.MessagingInbox, env runconfig.Env) Pruning {
-	o := gather(ctx, inbox, env, inbox.Spec.Pruning.DryRun)
+// PlanPruning evaluates a manifest like Manifests, but leaves the scan of the queues to the run. A dry
+// run writes nothing, and ignores spec.pruning.suspend.
+func PlanPruning(ctx context.Context, inbox *v1alpha1.MessagingInbox, env runconfig.Env, dryRun bool) Pruning {
+	if dryRun {
+		inbox = inbox.DeepCopy()
+		inbox.Spec.Pruning.Suspend = false
+	}
+	o := gather(ctx, inbox, env, dryRun)
 	decision := evaluate(o)
 	plan := Pruning{Locks: o.Locks}
 	if decision.MayDelete || decision.MayRenew {
 		plan.Run = new(runconfig.ForPrune(decision))
+		plan.Run.Prune.DryRun = dryRun
 	}
 	if !decision.MayDelete {
-		plan.Refusal = refusal(decision.Refusal, inbox.Spec.Pruning.DryRun)
+		plan.Refusal = refusal(decision.Refusal, dryRun)
 	}
-	if claim := decision.PublishLease; claim != nil && !inbox.Spec.Pruning.DryRun {
+	if ready := meta.FindStatusCondition(decision.Status.Conditions, v1alpha1.ConditionReady); ready.Status != metav1.ConditionTrue {
+		plan.notReady = ready
+	}
+	if claim := decision.PublishLease; claim != nil && !dryRun {
 		plan.claim = claim
 		plan.leases = o.LeaseTable()
 		if o.Facts.Leases.Current.Contested(*claim) {
@@ -155,16 +165,26 @@ func (p Pruning) PublishLease(ctx context.Context, env runconfig.Env) error {
 	return p.leases.Publish(ctx, connection, *p.claim)
 }
 
-// Execute runs the plan. The report is valid even if the error is not nil.
+// Execute runs the plan. The report is valid even if the error is not nil. It is Done only if the
+// resource would be Ready, because nothing but the run monitors a manifest.
 func (p Pruning) Execute(ctx context.Context, env runconfig.Env, progress func(pruner.Progress)) (pruner.Report, error) {
 	if p.Run == nil {
 		return *p.Refusal, nil
 	}
 	report, err := runner.Prune(ctx, *p.Run, env, progress)
-	if p.Refusal != nil && report.Result == pruner.ResultDone {
+	if report.Result != pruner.ResultDone {
+		return report, err
+	}
+	switch {
+	case p.Refusal != nil:
 		report.Result = p.Refusal.Result
 		report.Reason = p.Refusal.Reason
 		report.Message = p.Refusal.Message
+	case p.notReady != nil:
+		report.Result = pruner.ResultFailed
+		report.Reason = p.notReady.Reason
+		// The cause comes last, because it can end with a statement to copy.
+		report.Message += fmt.Sprintf(" The resource would not be Ready (%s): %s", p.notReady.Reason, p.notReady.Message)
 	}
 	return report, err
 }

@@ -37,6 +37,8 @@ type Result struct {
 	Scan *v1alpha1.ScanResult
 	// Unread lists the queries that failed. If there are any, Ready is not True.
 	Unread []string
+	// LastScans has the time of each lease's last scan; see lease.Set.LastScans.
+	LastScans map[string]time.Time
 }
 
 // Ready reports whether the Ready condition is True.
@@ -57,6 +59,9 @@ func Manifests(ctx context.Context, inboxes []*v1alpha1.MessagingInbox, env runc
 			decision = evaluate(o)
 		}
 		result := Result{Decision: decision, Scan: o.Facts.Scan}
+		if leases := o.Facts.Leases.Current; leases != nil {
+			result.LastScans = leases.LastScans()
+		}
 		for _, failure := range o.Facts.Unread() {
 			result.Unread = append(result.Unread, failure.Message)
 		}

@@ -46,17 +46,27 @@ func TestCronGuide_RunsAsDocumented(t *testing.T) {
 	must.Equal(t, pgtest.ValueAt[int](t, r.database, "SELECT count(*) FROM messenger_messages"), 1, "messages after the trial")
 
 	r.follow(t, "10. Schedule it")
-	monitor := r.blocks(t, "Monitor")
-	must.Equal(t, len(monitor), 3, "blocks of the monitor")
-	healthy, overdue, heartbeat := monitor[0], monitor[1], monitor[2]
-	must.Equal(t, r.runFromCron(t, healthy.text, 0), "", "output of a healthy check")
-	r.do(t, heartbeat)
-	r.requireMonitoredRuns(t, overdue)
+	must.Equal(t, r.runFromCron(t, r.crontab[0], 0), "", "output of a healthy run")
+	r.follow(t, "Monitor")
+	must.Equal(t, len(r.crontab), 3, "lines of the crontab")
+	heartbeat, agent := r.crontab[1], r.crontab[2]
+	r.requireMonitoredRuns(t, heartbeat)
 
-	r.save(t, "# ~/.inbox.env\n") // The URL was removed by mistake.
-	for _, check := range []string{healthy.text, r.crontab[1]} {
-		must.Contain(t, r.runFromCron(t, check, 1), "INBOX_DATABASE_URL is empty")
+	watched := filepath.Join(r.home, "inbox.last-success")
+	r.runFromCron(t, agent, 0)
+	must.Succeed(t, os.Remove(watched))
+
+	// A misconfigured run gives no sign of life.
+	for file, code := range map[string]int{
+		"export DATABASE_URL='" + r.database + "'":                                            1,
+		"export INBOX_DATABASE_URL='" + r.server.URLFor("app", appPassword, "postgres") + "'": 4,
+	} {
+		r.save(t, "# ~/.inbox.env\n"+file)
+		r.runFromCron(t, heartbeat, code)
+		r.runFromCron(t, agent, code)
 	}
+	must.Equal(t, r.heartbeats.Load(), 2, "heartbeats")
+	must.Get(os.Stat(watched)).Fails(t, "no such file")
 }
 
 func TestCronGuide_RunsWithCompose(t *testing.T) {
@@ -68,10 +78,9 @@ func TestCronGuide_RunsWithCompose(t *testing.T) {
 	r.installDocker(t)
 	r.follow(t, "Check and run it once")
 
-	schedule := r.blocks(t, "Schedule and monitor it")
-	must.Equal(t, len(schedule), 2, "blocks of the schedule")
-	r.do(t, schedule[0])
-	r.requireMonitoredRuns(t, schedule[1])
+	r.follow(t, "Schedule and monitor it")
+	must.Equal(t, len(r.crontab), 1, "lines of the crontab")
+	r.requireMonitoredRuns(t, r.crontab[0])
 }
 
 func TestCronGuide_RenewsForRedis(t *testing.T) {
@@ -89,14 +98,16 @@ func TestCronGuide_RenewsForRedis(t *testing.T) {
 
 	r.installDocker(t)
 	r.follow(t, "10. Schedule it")
-	r.do(t, r.blocks(t, "Schedule and monitor it")[0])
+	r.follow(t, "Schedule and monitor it")
 	for _, job := range r.crontab {
 		must.Equal(t, r.runFromCron(t, job, 0), "", job)
 	}
 
 	must.Succeed(t, client.Del(t.Context(), "failed").Err())
-	must.Contain(t, r.runFromCron(t, r.crontab[0], 1), "does not exist", "messenger:setup-transports")
-	must.Contain(t, r.runFromCron(t, r.crontab[2], 1), "would not be pruned", "messenger:setup-transports")
+	for _, job := range r.crontab {
+		must.Contain(t, r.runFromCron(t, job, 1), "does not exist", "messenger:setup-transports")
+	}
+	must.Equal(t, r.heartbeats.Load(), 1, "heartbeats")
 
 	r.terminal.run(t, command{text: "sed -i 's/queue: failed/queue: messages/' inbox.yaml"})
 	r.terminal.run(t, command{"inbox lint --project . -f inbox.yaml", "...\n... failed/observe.queue is failed in the configuration...\n...\ninbox: lint failed"})
@@ -183,27 +194,21 @@ func (r cronReader) installDocker(t *testing.T) {
 		exec env -i PATH="$PATH" %[4]s "$@"`, mount[0], t.TempDir(), mount[1], strings.Join(service.Environment, " ")))
 }
 
-// requireMonitoredRuns runs the crontab's two lines before, during and after an outage of 26 hours.
-func (r cronReader) requireMonitoredRuns(t *testing.T, overdue block) {
+// requireMonitoredRuns runs a line of the crontab before, while and after deletion is suspended.
+func (r cronReader) requireMonitoredRuns(t *testing.T, job string) {
 	t.Helper()
-	must.Equal(t, len(r.crontab), 2, "lines of the crontab")
-	prune, monitor := r.crontab[0], r.crontab[1]
-	pgtest.ExecuteAt(t, r.database, recordOfFailedMessage)
-	must.Equal(t, r.runFromCron(t, prune, 0), "", "output of a healthy run")
-	r.requireRenewedRecord(t)
-	must.Equal(t, r.runFromCron(t, monitor, 0), "", "output of a healthy monitor")
+	must.Equal(t, r.runFromCron(t, job, 0), "", "output of a healthy run")
 	must.Equal(t, r.heartbeats.Load(), 1, "heartbeats")
 
-	last := time.Now().Add(-26 * time.Hour).UTC().Format(time.RFC3339)
-	pgtest.ExecuteAt(t, r.database,
-		`UPDATE messenger_inbox SET message_id = regexp_replace(message_id, ' last=\S+', ' last=`+last+`')`)
-	r.do(t, overdue)
-	must.Contain(t, r.runFromCron(t, monitor, 1), "a run of orders is overdue")
-	must.Equal(t, r.heartbeats.Load(), 1, "heartbeats during the outage")
+	pgtest.ExecuteAt(t, r.database, recordOfFailedMessage)
+	r.terminal.run(t, command{text: `sed -i 's/^spec:$/&\n  pruning: {suspend: true}/' inbox.yaml`})
+	must.Contain(t, r.runFromCron(t, job, 4), "spec.pruning.suspend")
+	r.requireRenewedRecord(t)
+	must.Equal(t, r.heartbeats.Load(), 1, "heartbeats while deletion is suspended")
 
-	must.Equal(t, r.runFromCron(t, prune, 0), "", "output of a run before the deadline")
-	r.runFromCron(t, monitor, 0)
-	must.Equal(t, r.heartbeats.Load(), 2, "heartbeats after the outage")
+	r.terminal.run(t, command{text: "sed -i '/suspend: true/d' inbox.yaml"})
+	must.Equal(t, r.runFromCron(t, job, 0), "", "output after resuming")
+	must.Equal(t, r.heartbeats.Load(), 2, "heartbeats after resuming")
 }
 
 func (r cronReader) requireRenewedRecord(t *testing.T) {

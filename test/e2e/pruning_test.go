@@ -129,7 +129,6 @@ func TestJob_AppliesPodSettings(t *testing.T) {
 	app.apply(t, safe+`
 pruning:
   schedule: '* * * * *'
-  dryRun: true
   job:
     podLabels: {cost-centre: orders}
     podAnnotations: {example.com/note: kept}
@@ -137,7 +136,7 @@ pruning:
     nodeSelector: {kubernetes.io/os: linux}
     tolerations: [{key: batch, operator: Exists}]`)
 	run := app.awaitRun(t)
-	if !run.DryRun || run.Result != v1alpha1.RunDone {
+	if run.Result != v1alpha1.RunDone {
 		t.Errorf("lastRun = %+v", run)
 	}
 	var pods corev1.PodList

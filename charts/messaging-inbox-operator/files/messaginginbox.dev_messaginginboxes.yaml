@@ -321,10 +321,6 @@ spec:
                 default: {}
                 description: pruning configures the deletion of expired records.
                 properties:
-                  dryRun:
-                    description: dryRun makes the Jobs count records without deleting
-                      or renewing them.
-                    type: boolean
                   job:
                     description: |-
                       job configures the pods of the operator's Jobs. The operator's --job-defaults flag sets
@@ -1239,8 +1235,8 @@ spec:
                 description: pruning describes the last and the next run.
                 properties:
                   lastRun:
-                    description: lastRun is the last finished run. It is a dry run
-                      only if spec.pruning.dryRun was true.
+                    description: lastRun is the last finished run. A dry run is reported
+                      only in status.lastRequest.
                     properties:
                       completedAt:
                         description: completedAt is when the run ended.
@@ -1252,9 +1248,6 @@ spec:
                           latest time that the Job's arguments allow.
                         format: date-time
                         type: string
-                      dryRun:
-                        description: dryRun is true if the run only counted records.
-                        type: boolean
                       duration:
                         description: duration of the run.
                         type: string
@@ -1279,7 +1272,7 @@ spec:
                         type: string
                       rowsDeleted:
                         description: rowsDeleted is the number of rows that the run
-                          deleted, or would have deleted in a dry run.
+                          deleted.
                         format: int64
                         type: integer
                       scan:
@@ -1332,7 +1325,7 @@ spec:
                             x-kubernetes-list-type: atomic
                           recordsRenewed:
                             description: recordsRenewed is the number of records that
-                              the run renewed, or would renew in a dry run.
+                              the run renewed.
                             format: int64
                             type: integer
                           unreadable:

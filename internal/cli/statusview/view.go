@@ -238,14 +238,12 @@ func Warning(w *v1alpha1.Warning, now time.Time) string {
 func runOutcome(run *v1alpha1.PruningRun) string {
 	outcome := records(run.RowsDeleted) + " deleted"
 	switch {
-	case run.DryRun:
-		outcome = "dry run, " + records(run.RowsDeleted) + " expired and none deleted"
 	case run.RenewOnly:
 		outcome = "deletion skipped"
 	case run.Uncounted:
 		outcome = "at least " + outcome
 	}
-	if run.Scan != nil && !run.DryRun {
+	if run.Scan != nil {
 		outcome = records(run.Scan.RecordsRenewed) + " renewed, " + outcome
 	}
 	if run.Duration != nil {

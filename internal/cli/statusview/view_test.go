@@ -168,8 +168,6 @@ func TestRunOutcome_QualifiesCount(t *testing.T) {
 		"Done, 1 record renewed, 7 records deleted": {Result: v1alpha1.RunDone, RowsDeleted: 7, Scan: scan},
 		"Failed, at least 7 records deleted":        {Result: v1alpha1.RunFailed, RowsDeleted: 7, Uncounted: true},
 		"Done, 1 record renewed, deletion skipped":  {Result: v1alpha1.RunDone, RenewOnly: true, Scan: scan},
-
-		"Done, dry run, 7 records expired and none deleted": {Result: v1alpha1.RunDone, RowsDeleted: 7, DryRun: true, Scan: scan},
 	} {
 		must.Equal(t, runOutcome(&run), want)
 	}

@@ -92,7 +92,7 @@ func TestRow_EncodingIsStable(t *testing.T) {
 	}
 	scope := digest(12, "queues")
 	must.EqualList(t, texts, []string{
-		"source table=public.messenger_messages first=2026-07-08T12:00:00Z",
+		"source table=public.messenger_messages",
 		"source elsewhere=sha256:" + digest(16, stream),
 		"seen unreadable=2026-07-07T12:00:00Z ignored=2026-07-06T12:00:00Z late=2026-07-05T12:00:00Z",
 		"gap number=1 start=2026-07-07T12:00:00Z end=2026-07-08T12:00:00Z length=24h0m0s",

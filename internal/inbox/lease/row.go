@@ -44,12 +44,10 @@ type row struct {
 	count                     int // of the rows of the scan state
 	last, cutoff, hold        time.Time
 	unreadable, ignored, late time.Time
-	excused                   time.Time
 	index                     int // of the gap
 	start, end                time.Time
 	length                    time.Duration
-	table, elsewhere          string    // a source is a table of the inbox's database, or is elsewhere
-	first                     time.Time // of a table: see storedScan.scannedSince
+	table, elsewhere          string // a source is a table of the inbox's database, or is elsewhere
 	since, deadline           time.Time
 	node                      string // Set.FileNode at the write
 }
@@ -72,11 +70,11 @@ func (r *row) fields() []field {
 	case kindScan:
 		return []field{{"scope", &r.scope}, {"last", &r.last}, {"cutoff", &r.cutoff}, {"hold", &r.hold}, {"rows", &r.count}}
 	case kindSeen:
-		return []field{{"unreadable", &r.unreadable}, {"ignored", &r.ignored}, {"late", &r.late}, {"excused", &r.excused}}
+		return []field{{"unreadable", &r.unreadable}, {"ignored", &r.ignored}, {"late", &r.late}}
 	case kindGap:
 		return []field{{"number", &r.index}, {"start", &r.start}, {"end", &r.end}, {"length", &r.length}}
 	case kindSource:
-		return []field{{"table", &r.table}, {"elsewhere", &r.elsewhere}, {"first", &r.first}}
+		return []field{{"table", &r.table}, {"elsewhere", &r.elsewhere}}
 	case kindComplete:
 		return []field{{"transport", &r.transport}, {"since", &r.since}, {"deadline", &r.deadline}, {"node", &r.node}}
 	case kindUnused:

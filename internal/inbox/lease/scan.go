@@ -45,7 +45,6 @@ func (s Set) storedScan(id string) storedScan {
 			stored.intact = false
 		case r.kind == kindSeen:
 			state.LastLate = r.late
-			state.LastExcused = r.excused
 		case r.kind == kindGap:
 			state.Gaps = append(state.Gaps, redelivery.Gap{Start: r.start, End: r.end, Length: r.length})
 		}
@@ -87,6 +86,19 @@ func (s Set) ScanState(id, scope string) redelivery.ScanState {
 	return stored.stateIf(stored.scope == scopeDigest(scope))
 }
 
+// LastScans returns the start of the last scan of each unexpired lease that claims or has scanned
+// queues, by lease id. The time is zero if the lease has stored no scan.
+func (s Set) LastScans() map[string]time.Time {
+	scans := map[string]time.Time{}
+	for _, r := range s.rows {
+		hasQueues := r.kind == kindScan || r.kind == kindClaim && r.scope != ""
+		if _, known := scans[r.lease]; !known && hasQueues && !s.expired(r) {
+			scans[r.lease] = s.earliestScan(r.lease).last
+		}
+	}
+	return scans
+}
+
 // Scanned reports whether the last scan of the lease read a source. It is false
 // while the scan state exists twice.
 func (s Set) Scanned(id string, source queuestate.Source) bool {
@@ -111,22 +123,12 @@ func (s Set) AdvanceScan(
 	slices.Sort(names)
 	stored := s.storedScan(id)
 	sameQueues := stored.scope == scopeDigest(scope) && slices.Equal(stored.sources, names)
-	previous := stored.stateIf(sameQueues)
-	previous.ScannedByOthers = s.scannedByOtherLeases(id, sources, previous, complete.Policy)
-	state := advance(previous, s.Now)
-	for i, r := range rows {
-		if r.table != "" {
-			rows[i].first = stored.scannedSince(r, state)
-		}
-	}
+	state := advance(stored.stateIf(sameQueues), s.Now)
 	rows = append(rows, s.completeRows(id, sources, state, complete)...)
 
 	// Round in the direction that keeps records longer: the ends of holds and gaps up, the others down.
 	const up = time.Second - 1
-	seen := row{
-		kind: kindSeen, unreadable: state.LastUnreadable, ignored: state.LastIgnored,
-		late: state.LastLate, excused: state.LastExcused,
-	}
+	seen := row{kind: kindSeen, unreadable: state.LastUnreadable, ignored: state.LastIgnored, late: state.LastLate}
 	if seen != (row{kind: kindSeen}) {
 		rows = append(rows, seen)
 	}

@@ -149,3 +149,16 @@ func TestLastScan_IsLatestScanOfSourceInAnyLease(t *testing.T) {
 	must.Equal(t, set.LastScan(queuestate.Source{Name: messages}), noon.Add(-day))
 	must.Equal(t, set.LastScan(queuestate.Source{Name: "public.failed"}), time.Time{})
 }
+
+func TestLastScans_ListsUnexpiredLeasesWithQueues(t *testing.T) {
+	set := store(Set{Now: noon}, own, "queues", []string{messages}, fullState())
+	set = apply(set, set.Publish(Claim{ID: other, Transports: []string{"orders"}, Retention: week, Scope: "queues"}))
+	set = apply(set, set.Publish(Claim{ID: "00000000ff", Transports: []string{"orders"}, Retention: week}))
+	scans := set.LastScans()
+	must.Equal(t, len(scans), 2, scans)
+	must.Equal(t, scans[own], noon)
+	must.Equal(t, scans[other], time.Time{})
+
+	set.Now = noon.Add(scanLifetime + gracePeriod)
+	must.Equal(t, len(set.LastScans()), 0, "expired leases")
+}

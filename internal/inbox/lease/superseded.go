@@ -5,7 +5,7 @@ import "slices"
 // superseded reports whether we, the writer of lease ownID, may ignore the safe cutoff of another lease's
 // claim. That permits deletion, so every doubt answers false. The claim's retention binds regardless.
 //
-// Nothing advances the cutoff of a renamed, suspended or dry-run resource, which would stop pruning for
+// Nothing advances the cutoff of a renamed or suspended resource, which would stop pruning for
 // as long as its lease lasts. The cutoff protects only the messages in that lease's queues. If we scan
 // all of them, our own cutoff protects the same messages.
 func (s Set) superseded(claim row, ownID string) bool {

@@ -40,7 +40,6 @@ func ForPrune(d *policy.Decision) Config {
 	config.Table.Schema = d.SchemaName
 	prune := config.Prune
 	prune.RenewOnly = !d.MayDelete
-	prune.DryRun = pruning.DryRun
 	prune.Retention.Duration = d.PruneAfter()
 	prune.Lease = d.Lease
 	prune.Renewal = d.Renewal
