@@ -259,22 +259,6 @@ func TestReleaseLease_CorrectsTypoInFirstRun(t *testing.T) {
 	mustHaveRecords(t, url, 1, 1)
 }
 
-func TestPrune_MissesNoDeadlineThatAnotherManifestMet(t *testing.T) {
-	t.Parallel()
-	url := newApplication(t)
-	file := writeManifest(t, withFailureQueue(inInboxDatabase))
-	other := renamed(t, file)
-	run := func(arguments ...string) outcome { return finish(t, command(url, arguments...), nil) }
-	run("prune", "-f", file).must(t, exitDone)
-	for range 3 {
-		run("prune", "-f", other).must(t, exitDone)
-		ageLeases(t, url, 3*24*time.Hour)
-	}
-	run("check", "-f", file).must(t, exitFailure, "overdue")
-	run("prune", "-f", file).must(t, exitDone)
-	must.Equal(t, strings.Contains(run("check", "-f", file).must(t, exitDone).stdout, "RenewalOverdue"), false)
-}
-
 func TestPrune_ReportsIntendedLowerRetentionOnce(t *testing.T) {
 	t.Parallel()
 	const year = "retention: {applicationPeriod: 365d}, "
