@@ -236,7 +236,7 @@ func TestAuditList_TrustsRenewalUntilOutageOrRestore(t *testing.T) {
 			wait(8) // Symfony may really keep records for 7 days, although a year is declared.
 			mustHaveVerdicts(t, auditList(t, url, "-f", file), unknown, unknown, notHandled, unknown)
 			prune()
-			pgtest.Execute(t, conn, `INSERT INTO messenger_inbox VALUES ('async', '3', now() - interval '20 days')`)
+			pgtest.Execute(t, conn, `INSERT INTO messenger_inbox VALUES ('async', '3', now() - interval '20 days'), ('async', '4', now())`)
 			wait(1)
 			prune()
 			mustHaveVerdicts(t, auditList(t, url), unknown, unknown, notHandled, unknown)

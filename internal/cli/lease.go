@@ -34,7 +34,7 @@ it needs the same variables as "inbox prune". The role then needs SELECT, INSERT
 
 After a rollback, a lease can have rows that this version cannot parse, which stop all deletion.
 The command removes them once they are 25 hours old, even if the lease is live or the
-manifest's own. The readable rows of such a lease stay unchanged.
+manifest's own. The readable rows of such a lease stay unchanged; to lower it, run the command again.
 
 "inbox check" and status.retention.otherLeases list the ids. The connection URL comes from the
 environment variable ` + databaseURLVariable + `; its role needs SELECT and DELETE.

@@ -69,7 +69,8 @@ func NothingRecorded(status *v1alpha1.MessagingInboxStatus) bool {
 		return false
 	}
 	isEmpty := table.OldestRecord == nil && len(table.UncoveredTransports) == 0
-	return isEmpty && len(LastRecords(status.Transports)) == 0
+	wasPruned := status.Pruning != nil && status.Pruning.RowsDeleted > 0 // The sample may be older than that run.
+	return isEmpty && !wasPruned && len(LastRecords(status.Transports)) == 0
 }
 
 // LastRecords returns the lastRecord of each transport that has one.

@@ -89,6 +89,9 @@ func planRenewal(spec *v1alpha1.MessagingInboxSpec, observations Observations, h
 			plan.MaxAge = min(plan.MaxAge, maxAge.Duration.Duration)
 		}
 	}
+	for _, table := range NamedTables(spec) {
+		scope = append(scope, "table "+table)
+	}
 	slices.Sort(scope)
 	plan.Scope = fmt.Sprintf("%.8x", sha256.Sum256(fmt.Appendf(nil, "%q", slices.Compact(scope))))
 	return plan

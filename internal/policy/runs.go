@@ -69,7 +69,7 @@ func (d *Decision) recordPruningRuns(jobs PruningJobs) {
 	}
 }
 
-// dropEndedHold removes the message of a run that deleted nothing once deletion is no longer delayed. The
+// dropEndedHold removes the message of a run that was on hold once deletion is no longer delayed. The
 // message would otherwise announce a hold until the next run.
 func (e *evaluation) dropEndedHold() {
 	run := e.Status.Pruning.LastRun

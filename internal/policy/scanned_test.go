@@ -108,3 +108,19 @@ func TestNamedTables_ListsOtherScannedTablesOfInboxConnection(t *testing.T) {
 		"{name: e, type: doctrine, observe: {table: legacy, secretRef: {name: legacy}}}]")
 	must.EqualList(t, NamedTables(spec), []string{"archive.parked", "mails"})
 }
+
+// With equal scopes, a writer without the table could ignore the cutoff that protects its messages.
+func TestPlanRenewal_IncludesNamedTablesInScope(t *testing.T) {
+	const transports = "transports: [{name: orders, type: doctrine, failureTransport: failed}, {name: failed, type: doctrine, inbox: false}"
+	const parked = ", {name: parked, type: doctrine, inbox: false, observe: {table: archive.parked}}"
+	without := planRenewal(declared(t, transports+"]"), Observations{}, nil)
+	with := planRenewal(declared(t, transports+parked+"]"), Observations{}, nil)
+	must.Equal(t, with.Scope == without.Scope, false, "the scopes are equal")
+}
+
+func TestNothingRecorded_IsFalseAfterRunDeletedRecords(t *testing.T) {
+	status := &v1alpha1.MessagingInboxStatus{Table: &v1alpha1.TableStatus{}}
+	must.Equal(t, NothingRecorded(status), true, "before the run")
+	status.Pruning = &v1alpha1.PruningStatus{RowsDeleted: 1}
+	must.Equal(t, NothingRecorded(status), false, "after the run")
+}

@@ -45,7 +45,7 @@ func TestInspection_FailsIfProxyStopsAnswering(t *testing.T) {
 	check := Manifests(t.Context(), []*v1alpha1.MessagingInbox{inbox}, env)[0]
 	must.Equal(t, check.Refusal.Reason, v1alpha1.ReasonUnreachable, "check")
 
-	refusal := PlanPruning(t.Context(), inbox, env).Refusal
+	refusal := PlanPruning(t.Context(), inbox, env, false).Refusal
 	must.Equal(t, refusal.Result, pruner.ResultFailed, "prune")
 	must.Contain(t, refusal.Message, "did not answer within 30ms")
 }

@@ -94,7 +94,7 @@ func (b *benchmark) play(ctx context.Context, t *trial) error {
 		return err
 	}
 	env := runconfig.Env{runconfig.DatabasePrefix + runconfig.URLSuffix: b.server.URL(measured)}
-	plan := standalone.PlanPruning(ctx, inboxes[0], env)
+	plan := standalone.PlanPruning(ctx, inboxes[0], env, false)
 	if plan.Refusal != nil {
 		return fmt.Errorf("pruning was refused: %s", plan.Refusal.Message)
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -150,7 +151,8 @@ func explainDoctrine(target Target, err error) *queuestate.Failure {
 	if errors.As(err, &response) && !postgres.HidesRows(err) {
 		switch response.Code {
 		case "42703": // undefined_column
-			return failed(ReasonQueueNotFound, "%s is not a Symfony Doctrine transport table: check observe.table", table)
+			return failed(ReasonQueueNotFound,
+				"%s lacks %s of a Symfony Doctrine transport table: add it, or correct observe.table", table, missingColumn(response.Message))
 		case "42501": // insufficient_privilege
 			if len(name) == 2 && strings.Contains(response.Message, "for schema") {
 				return failed(ReasonPermissionDenied,
@@ -172,4 +174,14 @@ func explainDoctrine(target Target, err error) *queuestate.Failure {
 		failure.Message += " (see observe.table)"
 	}
 	return &queuestate.Failure{Reason: failure.Reason, Message: failure.Message}
+}
+
+var quotedColumn = regexp.MustCompile(`"(id|body|headers|queue_name|created_at|available_at|delivered_at)"`)
+
+// missingColumn names the column in the server's undefined_column message, and repeats nothing else of it.
+func missingColumn(message string) string {
+	if match := quotedColumn.FindStringSubmatch(message); match != nil {
+		return "the column " + match[1]
+	}
+	return "a column"
 }

@@ -99,7 +99,7 @@ func TestDoctrine_ExplainsFailures(t *testing.T) {
 		},
 		"table with other columns": {
 			good, probe.Place{Table: "other"}, probe.ReasonQueueNotFound,
-			[]string{`"other"`, "not a Symfony Doctrine transport table"},
+			[]string{`"other"`, "lacks the column ", "correct observe.table"},
 		},
 		"no SELECT privilege": {
 			unprivileged.URL, probe.Place{}, probe.ReasonPermissionDenied, []string{"GRANT SELECT", "messenger_messages"},

@@ -89,7 +89,8 @@ func evaluate(m queuescan.Message, e evidence) Finding {
 		return unknown("The message is older than the retention, so its record may have been deleted.")
 	// An older record shows that the inbox was in use when the message was sent, and has not been
 	// emptied or purged that far since. Renewal cannot fake this, because it makes records younger.
-	case !e.renewed && (e.oldest.IsZero() || sent.Sub(e.oldest) < clockSkew):
+	// A transport without any record may have been emptied since the last scan.
+	case e.oldest.IsZero(), !e.renewed && sent.Sub(e.oldest) < clockSkew:
 		return unknown("The transport has no record that is older than the message, " +
 			"so the inbox may have been off or emptied since it was sent.")
 	// Both kinds of evidence need this. After a restore, old records survive although newer ones are gone.

@@ -99,7 +99,8 @@ func (s Set) storedSince(transport string) time.Time {
 	useOtherTransports := !s.hasCompleteRow(transport)
 	for _, r := range s.rows {
 		lost = later(lost, r.lost)
-		if useOtherTransports || r.transport == RowName(transport) {
+		counts := useOtherTransports || r.transport == RowName(transport)
+		if r.kind == kindComplete && counts {
 			since = later(since, r.since)
 		}
 	}
@@ -117,6 +118,7 @@ func (s Set) storedSince(transport string) time.Time {
 // that a former writer has left behind are older than that time, and no longer count.
 func (s Set) mayBeRestoredAfter(since time.Time) bool {
 	return slices.ContainsFunc(s.rows, func(r row) bool {
+		// The row that supplied since always counts, even if a clock has moved back since its write.
 		isLeftBehind := since.After(later(r.written, r.since))
 		if r.kind != kindComplete || isLeftBehind {
 			return false

@@ -30,7 +30,7 @@
 // The readers are:
 //
 //   - deletion: every run, before it deletes, evaluates the leases of all writers; see [Set.Evaluate].
-//   - status: the manager and inbox check report the hold and the deadline of the next scan.
+//   - status: the manager and inbox check report the hold and, for a resource, the next scan's deadline.
 //   - audit: inbox audit --list decides whether a missing record means that a message was not handled.
 //   - inbox prune: it detects two manifests that share a lease; see [Set.Contested].
 //
@@ -38,7 +38,8 @@
 //
 // Every row expires unless it is written again. A claim lasts for its retention plus two days, but
 // at most a year. A claim with scanned queues lasts at least 32 days, and every other row lasts 32
-// days. Runs delete expired rows. A person can release a lease sooner; see [Set.Release].
+// days. Runs delete expired rows. A person can release a lease sooner; see [Set.Release] and
+// [Set.Removal].
 //
 // If a write needs fewer rows than are stored, it marks the rest as unused. It does not delete them,
 // because renewal must work without the DELETE privilege.

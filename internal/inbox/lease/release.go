@@ -152,19 +152,18 @@ func (s Set) Removal(id string, own bool) (Removal, error) {
 		}
 	}
 	readable := s.countRows(id)
-	stale, err := s.Release(id, time.Time{})
-	if own && readable > 0 {
-		stale, err = nil, ErrOwn
-	}
-
 	hasUnparsable := len(removal.Unparsable) > 0 || removal.RecentUnparsable > 0
 	if !hasUnparsable {
+		if own && readable > 0 {
+			return Removal{Partial: true}, ErrOwn
+		}
+		stale, err := s.Release(id, time.Time{})
 		return Removal{Released: stale, Partial: len(stale) < readable}, err
 	}
-	// The person may only want to end a rollback, so a live lease keeps all its readable rows.
-	live := len(stale) < readable || removal.RecentUnparsable > 0
-	if !live {
-		removal.Released = stale
+
+	// The person may only want to end a rollback, so only a lease that is abandoned as a whole is released too.
+	if a := s.abandoned(id); !own && a != nil && !a.Partial {
+		removal.Released = a.rowIDs
 	}
 	removal.Partial = len(removal.Released) < readable
 	return removal, nil

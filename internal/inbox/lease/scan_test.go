@@ -85,6 +85,9 @@ func TestEvaluate_IgnoresOnlyCutoffOfSupersededLease(t *testing.T) {
 		state := redelivery.ScanState{LastScan: noon.Add(-week), LastUnreadable: noon.Add(-week)}
 		return slices.Concat(claim(id, scope), scanRows(id, scope, []string{messages}, state))
 	}
+	withoutStream := func(rows []row) []row { // as after the removal of an unparsable row
+		return slices.DeleteFunc(rows, func(r row) bool { return r.elsewhere != "" })
+	}
 	changedTo := func(scope, source string) []row {
 		return slices.Concat(claim(other, scope), scanRows(other, "old queues", []string{source}, redelivery.ScanState{LastScan: noon.Add(-week)}))
 	}
@@ -100,6 +103,7 @@ func TestEvaluate_IgnoresOnlyCutoffOfSupersededLease(t *testing.T) {
 		"another table":           {lease(other, messages, "public.outbox"), ours, false},
 		"another table in a dump": {slices.Concat(lease(other, messages), lease(other, "public.outbox")), ours, false},
 		"same stream":             {lease(other, messages, stream), ours, false},
+		"its stream was removed":  {withoutStream(lease(other, messages, stream)), ours, false},
 		"no source":               {lease(other), ours, false},
 		"we have not scanned":     {lease(other, messages), ours[:1], false},
 		"we no longer scan":       {lease(other, messages), slices.Concat(claim(own, ""), ours[1:]), false},

@@ -35,12 +35,21 @@ func (s Set) claimsQueues(id string) bool {
 func (stored storedScan) listsAllQueues(claimScope string) bool {
 	// A spec that changed after its last scan may have queues that no scan has listed.
 	scannedForClaim := slices.ContainsFunc(stored.rows, func(r row) bool { return r.scope == claimScope })
-	if !scannedForClaim || len(stored.sources) == 0 {
+	if !scannedForClaim || len(stored.sources) == 0 || stored.lacksRows() {
 		return false
 	}
 	// A scan that could not read a queue omits that queue from its sources, and is marked as unreadable.
 	// An equal scope is no substitute: it names Secrets, which can lead to other servers.
 	return !stored.state.LastScanUnreadable()
+}
+
+// lacksRows reports whether a scan wrote more rows than are left, as after the removal of unparsable rows.
+func (stored storedScan) lacksRows() bool {
+	left := map[string]int{} // by write
+	for _, r := range stored.rows {
+		left[r.suffix]++
+	}
+	return slices.ContainsFunc(stored.rows, func(r row) bool { return r.kind == kindScan && left[r.suffix] < r.count })
 }
 
 // coversScopeLocally reports whether this scan read every queue of a scope, and all of them are tables of the

@@ -86,7 +86,7 @@ func ReleaseLease(ctx context.Context, table dbschema.Contract, env runconfig.Co
 	case errors.Is(err, lease.ErrNoLease):
 		return removal, fmt.Errorf("%s.%s has no lease %s; run inbox check to list the leases", table.Schema, table.Table, id)
 	case errors.Is(err, lease.ErrRefreshed):
-		return removal, fmt.Errorf("lease %s is still being refreshed; delete its MessagingInbox and try again after 25 hours", id)
+		return removal, fmt.Errorf("lease %s is still being refreshed; delete its MessagingInbox or stop its runs, and try again after 25 hours", id)
 	default:
 		return removal, errors.New(dbschema.Classify(err).Message)
 	}
