@@ -54,6 +54,7 @@ func newInstallation(t *testing.T, start setup) *installation {
 	if start.redis {
 		site.server = site.newRedisServer()
 		site.otherServer = site.newRedisServer()
+		must.Succeed(t, site.server.client.XGroupCreateMkStream(t.Context(), failedStream, "symfony", "0").Err())
 	}
 	if start.inboxOff {
 		site.inboxOff = true

@@ -70,6 +70,10 @@ const settlingDays = 10
 // unless that is zero.
 func (s *installation) leavesNoTrace(later action) {
 	s.t.Helper()
+	if s.server != nil {
+		// Nothing supersedes a lease with a Redis queue, so a suspended writer delays deletion until it is deleted.
+		deletePaused.play(s)
+	}
 	s.passDays(settlingDays)
 	fresh := freshBehaviorOf(s.t, setup{first: s.active.kind, redis: s.server != nil}, later)
 	if s.behavior() != fresh.settled && s.followAdvice() {

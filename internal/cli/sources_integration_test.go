@@ -72,7 +72,7 @@ func TestPrune_HoldsDeletionForUnreadableNamedTable(t *testing.T) {
 		"no SELECT":               {"archive.parked", "GRANT SELECT", []string{"REVOKE ALL ON archive.parked FROM {role}"}},
 		"no USAGE":                {"archive.parked", "GRANT USAGE", []string{noUsage}},
 		"no USAGE in search_path": {"parked", "GRANT USAGE", []string{archiveInSearchPath, noUsage}},
-		"no headers":              {"archive.parked", "not a Symfony", []string{"ALTER TABLE archive.parked DROP headers"}},
+		"no headers":              {"archive.parked", "lacks the column headers", []string{"ALTER TABLE archive.parked DROP headers"}},
 		"ambiguous name":          {"parked", "also have a table", []string{"CREATE TABLE parked (LIKE archive.parked)"}},
 	} {
 		t.Run(name, func(t *testing.T) {
