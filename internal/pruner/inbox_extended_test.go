@@ -2,8 +2,6 @@
 
 package pruner
 
-import ()
-
 // pruneWhileLocked is like prune, but reaches the time limit after it has waited for a lock several
 // times: often enough to shrink the batch to one record and to consider skipping that record.
 func (i *inbox) pruneWhileLocked(o Options) Report {
