@@ -91,7 +91,7 @@ test: dependencies ## Run the unit tests, and the integration tests against Post
 .PHONY: test-all
 test-all: ## Run make test and every other check, including the end-to-end tests.
 	@hack/run-parts test dependencies test-extended test-race test-model test-faults test-chart test-versions test-e2e \
-		--meanwhile fmt-check check-generated lint coverage test-tools fuzz test-alerts test-site
+		--meanwhile fmt-check check-generated lint coverage test-tools test-alerts test-site
 
 .PHONY: check
 check: fmt-check check-generated lint coverage ## Run the checks and tests that need no server.
@@ -108,11 +108,11 @@ coverage: ## Fail unless the tests cover every statement of the redelivery windo
 
 # FUZZTIME is a count, because Go's fuzzer can fail at a time limit on a busy machine.
 FUZZTIME ?= 50000x
-FUZZ_SEED ?= 1
 
+# The fuzzer's inputs differ between runs even with a fixed seed, so this is part of soak, not of test-all.
 .PHONY: fuzz
-fuzz: ## Run every fuzz test with FUZZTIME inputs (default: 50000x) from FUZZ_SEED (default: 1).
-	hack/fuzz $(FUZZTIME) $(FUZZ_SEED)
+fuzz: ## Run every fuzz test with FUZZTIME random inputs (default: 50000x).
+	hack/fuzz $(FUZZTIME)
 
 .PHONY: test-extended
 test-extended: ## Run the tests with other servers, faults and large inputs.
@@ -189,7 +189,7 @@ SOAK_TOPOLOGIES ?= 300000
 # Random pruner episodes per soak, at about one per second.
 SOAK_EPISODES ?= 1000
 
-# Random histories of an installation per soak, at a few seconds each.
+# Random histories of an installation per soak, at about 15 seconds each.
 SOAK_HISTORIES ?= 200
 
 # -rapid.seed=0 selects a random seed. The other models do so unless PRUNER_SEED or HISTORY_SEED is set.
@@ -200,7 +200,7 @@ soak: ## Run the models and the fuzz tests with random seeds (SOAK_TOPOLOGIES, S
 	PRUNER_EPISODES=$(SOAK_EPISODES) go test -count=1 -tags integration,extended -timeout 8h $(PRUNER_MODEL)
 	$(with_api_server) HISTORY_COUNT=$(SOAK_HISTORIES) \
 		go test -count=1 -tags integration,extended -timeout 8h -run TestHistory_RandomLeavesNoTrace ./controllers
-	hack/fuzz $(FUZZTIME) $$RANDOM
+	hack/fuzz $(FUZZTIME)
 
 .PHONY: bench
 bench: ## Run the benchmarks of docs/reference/benchmarks.md.

@@ -27,7 +27,6 @@ jobs:
         - {name: extended, targets: dependencies test-extended}
         - {name: static, targets: dependencies fmt-check check-generated lint coverage test-tools test-site}
         - {name: race, targets: dependencies test-race}
-        - {name: fuzz, targets: fuzz}
         - {name: faults, targets: dependencies test-model test-faults}
         - {name: versions, targets: dependencies test-versions}
         - {name: chart, targets: test-chart}
