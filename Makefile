@@ -73,7 +73,8 @@ demo-notice:
 
 # The tests have two tiers, which build tags select. CONTRIBUTING.md says which tier a test belongs to.
 FIRST_TIER = -tags integration -timeout 30m
-BOTH_TIERS = -tags integration,extended -timeout 30m
+# Many tests of the second tier wait for a timeout, so two per package would leave two cores idle at times.
+BOTH_TIERS = -tags integration,extended -parallel 4 -timeout 30m
 with_api_server = assets=$$(go -C hack/cluster run . binaries --envtest) && KUBEBUILDER_ASSETS="$$assets"
 # gotestsum prints each package's result as it arrives, and ends with the number of tests.
 GOTESTSUM = $(call tool,gotestsum) --format pkgname --format-hide-empty-pkg --format-icons text --
