@@ -40,7 +40,6 @@ that window, migrates the table, renews the records of waiting messages and prun
 		newVersionCommand(),
 		newImportCommand(),
 		newLintCommand(),
-		newDiffCommand(),
 		newGrantsCommand(),
 	)
 	return root

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -19,12 +18,12 @@ import (
 
 const symfonyInputHelp = `
 
-The recommended FILE is the output of "bin/console debug:config messenger --env=prod", or - to read
-it from standard input. Only that output includes bundles and PHP files. --project adds the .env
-files and Doctrine settings. Without such output, the command reads the YAML files instead.
-Application code runs only with --console.`
+Without a FILE, the command reads the YAML files, .env files and src directory of the project, which
+is the working directory by default. To include the settings of bundles and PHP files, add --console,
+the only option that runs application code. Or pass the output of "bin/console debug:config messenger
+--env=prod" as FILE (- for standard input). With a FILE, the project is read only if you name it.`
 
-// symfonyFlags selects the input of import, lint and diff.
+// symfonyFlags selects the input of import and lint.
 type symfonyFlags struct {
 	input    project.Input
 	manifest string
@@ -32,7 +31,7 @@ type symfonyFlags struct {
 
 func (f *symfonyFlags) add(command *cobra.Command) {
 	flags := command.Flags()
-	flags.StringVar(&f.input.Dir, "project", "", "directory of the Symfony application")
+	flags.StringVar(&f.input.Dir, "project", "", "application's directory (default: ., unless a FILE is given)")
 	flags.BoolVar(&f.input.Console, "console", false, "run php bin/console debug:config in the project")
 	flags.StringVar(&f.input.Environment, "env", "prod", "Symfony environment")
 	flags.StringArrayVar(&f.input.Variables, "set-env", nil, "variable of the application, as NAME=VALUE; may be repeated")
@@ -57,7 +56,7 @@ func newImportCommand() *cobra.Command {
 	var flags symfonyFlags
 	var options importer.Options
 	command := &cobra.Command{
-		Use:   "import [FILE...] [--project DIR]",
+		Use:   "import [FILE...]",
 		Short: "Generate a manifest from Symfony's configuration",
 		Long: `Prints a MessagingInbox manifest for a Symfony application. The manifest contains no credentials.
 Facts that only you know become TODO comments, and are also listed on standard error.
@@ -65,10 +64,9 @@ Facts that only you know become TODO comments, and are also listed on standard e
 With --secret or --namespace, standard error has the kubectl commands that create the missing Secrets.
 Without them, it lists the environment variables that inbox check and inbox prune need.
 
-The findings of inbox lint also go to standard error. They concern the application and not the
-manifest, so the exit code stays 0; use inbox lint to fail a pipeline. Exit code 1 means that there
-is no manifest to apply.` + symfonyInputHelp,
-		Example: `  inbox import --project . --console --secret shop-env > inbox.yaml
+The findings of inbox lint also go to standard error, but do not change the exit code. Exit code 1
+means that there is no manifest to apply.` + symfonyInputHelp,
+		Example: `  inbox import --name orders --secret shop-env > inbox.yaml
   bin/console debug:config messenger --env=prod | inbox import - --project . > inbox.yaml`,
 		RunE: func(command *cobra.Command, files []string) error {
 			config, _, err := flags.load(command, files)
@@ -117,13 +115,16 @@ func newLintCommand() *cobra.Command {
 		strict bool
 	)
 	command := &cobra.Command{
-		Use:   "lint [FILE...] [--project DIR]",
+		Use:   "lint [FILE...] [-f MANIFEST]",
 		Short: "Find inbox mistakes in Symfony's configuration",
-		Long: `Reports settings that make an inbox ineffective or unsafe, grouped by rule. With -f, it also uses
-and compares the manifest, and names on standard error the variables that it took from .env files.
-It exits with 1 if it finds an error.` + symfonyInputHelp,
-		Example: `  inbox lint --project .
-  inbox lint --project . --console -f deploy/inbox.yaml --strict --ignore redis-consumer-shared`,
+		Long: `Reports settings and handlers that make an inbox ineffective or unsafe, grouped by rule. It exits
+with 1 if it finds an error.
+
+With -f, it also compares the manifest with the values that inbox import would write. A value that
+only lengthens the window is accepted. To accept other differences, list their paths in the
+annotation ` + importer.KeepAnnotation + `, separated by commas.` + symfonyInputHelp,
+		Example: `  inbox lint -f inbox.yaml
+  inbox lint -f inbox.yaml --console --strict --ignore redis-consumer-shared`,
 		RunE: func(command *cobra.Command, files []string) error {
 			config, resources, err := flags.load(command, files)
 			if err != nil {
@@ -166,57 +167,4 @@ func printLintReport(out io.Writer, report lint.Report, format string, strict bo
 		return errors.New("lint failed")
 	}
 	return nil
-}
-
-func newDiffCommand() *cobra.Command {
-	var flags symfonyFlags
-	command := &cobra.Command{
-		Use:   "diff [FILE...] [--project DIR] -f MANIFEST",
-		Short: "Check that a manifest matches Symfony's configuration",
-		Long: `Compares a manifest with the values that inbox import would write, and exits with 1 if they differ.
-A value that only lengthens the window is accepted. To accept other differences, list their paths
-in the annotation ` + importer.KeepAnnotation + `, separated by commas.` + symfonyInputHelp,
-		Example: "  inbox diff --project . --console -f deploy/inbox.yaml",
-		RunE: func(command *cobra.Command, files []string) error {
-			if flags.manifest == "" {
-				return errors.New("name the manifest with -f MANIFEST")
-			}
-			config, resources, err := flags.load(command, files)
-			if err != nil {
-				return err
-			}
-			for _, resource := range resources {
-				err = errors.Join(err, printDifferences(command.OutOrStdout(), config, resource))
-			}
-			return err
-		},
-	}
-	flags.add(command)
-	command.Flags().StringVarP(&flags.manifest, "filename", "f", "", "manifest to compare")
-	return command
-}
-
-func printDifferences(out io.Writer, config *messenger.Configuration, resource *v1alpha1.MessagingInbox) error {
-	differences, err := importer.Compare(config, resource)
-	if err != nil {
-		return err
-	}
-	var lines []string
-	var drift error
-	for _, difference := range differences {
-		if difference.Unconfirmed {
-			lines = append(lines, fmt.Sprintf("unconfirmed: %s (a bundle may add it)", difference))
-			continue
-		}
-		lines = append(lines, difference.String())
-		drift = fmt.Errorf("%s differs from the configuration: update the manifest", resource.Name)
-	}
-	if warning := config.UnreadWarning(); warning != "" {
-		lines = append(lines, warning)
-	}
-	if len(lines) == 0 {
-		lines = []string{resource.Name + " matches the configuration."}
-	}
-	_, err = fmt.Fprintln(out, strings.Join(lines, "\n"))
-	return errors.Join(err, drift)
 }

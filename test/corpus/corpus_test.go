@@ -1,4 +1,4 @@
-// Package corpus runs import, diff and lint on realistic Symfony configurations. Each script holds
+// Package corpus runs import and lint on realistic Symfony configurations. Each script holds
 // its input and the expected output. To update the output, run go test ./test/corpus -update.
 package corpus
 

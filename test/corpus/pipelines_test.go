@@ -57,8 +57,9 @@ func newApplication(t *testing.T) string {
 	dir := t.TempDir()
 	write(t, dir, "config/packages/messenger.yaml", configuration)
 	write(t, dir, ".env", "MESSENGER_TRANSPORT_DSN=doctrine://default?queue_name=orders\n")
+	write(t, dir, "src/Kernel.php", "<?php\n")
 	write(t, dir, "deploy/inbox.yaml", "")
-	output, err := bash(t, dir, "inbox import --project . --name orders > deploy/inbox.yaml")
+	output, err := bash(t, dir, "inbox import --name orders > deploy/inbox.yaml")
 	if err != nil {
 		t.Fatalf("%v: %s", err, output)
 	}

@@ -133,7 +133,7 @@ func TestSymfonyGuides_RunAsDocumented(t *testing.T) {
 	terminal.run(t, command{"cat deploy/inbox.yaml", imported})
 
 	must.Succeed(t, os.WriteFile(filepath.Join(dir, "deploy", "inbox.yaml"), []byte(annotated), 0o600))
-	terminal.run(t, command{"inbox diff --project . -f deploy/inbox.yaml", "orders matches the configuration."})
+	terminal.run(t, command{"inbox lint -f deploy/inbox.yaml", "Taken from ...\nerrors: 0, warnings: 0, notes: 0"})
 }
 
 // coveringTest returns the test that coveredBy names for the longest prefix of a command.

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/internal/symfony/messenger"
 )
 
@@ -62,7 +63,9 @@ func Compare(config *messenger.Configuration, resource *v1alpha1.MessagingInbox)
 		missing = slices.Delete(missing, i, i+1)
 	}
 	for _, s := range missing {
-		differences = append(differences, Difference{Transport: s.name, Configured: "present"})
+		if !isPlainSync(config, config.Transport(s.name)) {
+			differences = append(differences, Difference{Transport: s.name, Configured: "present"})
+		}
 	}
 	for path := range strings.SplitSeq(resource.Annotations[KeepAnnotation], ",") {
 		differences = slices.DeleteFunc(differences, func(d Difference) bool { return d.Path() == strings.TrimSpace(path) })
@@ -71,6 +74,18 @@ func Compare(config *messenger.Configuration, resource *v1alpha1.MessagingInbox)
 		differences[i].Unconfirmed = d.Configured == "" && !config.Complete
 	}
 	return differences, nil
+}
+
+// isPlainSync reports whether t is a sync transport that a manifest may omit: it writes no records,
+// and no message passes between it and a queue.
+func isPlainSync(config *messenger.Configuration, t *messenger.Transport) bool {
+	if t.Type != redelivery.Sync || t.HasInbox {
+		return false
+	}
+	isOutbox := slices.ContainsFunc(config.Transports, func(other *messenger.Transport) bool { return other.Outbox.Text() == t.Name })
+	receivesFromQueue := isOutbox || config.IsFailureTransport(t)
+	sendsToQueue := t.Outbox.IsSet() || t.FailureTransport.IsSet()
+	return !receivesFromQueue && !sendsToQueue
 }
 
 // InboxOf returns a transport of the inbox that the spec describes.

@@ -302,9 +302,9 @@ func (r *Result) importDiscards() {
 			continue
 		case r.config.Complete:
 			r.shared.set("discardsFailedMessages", true, false, nil)
-		case len(r.config.Unread) == 0: // The TODO for unread files has the same advice.
+		default:
 			r.shared.todos = append(r.shared.todos, fmt.Sprintf(
-				"The files show no failure transport for %q, but a bundle may add one. %s", hops[0].Name, r.config.DumpAdvice()))
+				"The files show no failure transport for %q. If no bundle adds one, set spec.discardsFailedMessages: true.", hops[0].Name))
 		}
 		return
 	}
@@ -335,9 +335,19 @@ func (r *Result) noteAssumptions() {
 		r.note(`No Doctrine settings were read, so connection %q is assumed to hold the inbox. `+
 			`To verify that, also pass doctrine.yaml or the output of "bin/console debug:config doctrine".`, r.inbox.Connection)
 	}
-	if !r.config.Complete && len(r.shared.todos) == 0 {
-		r.note("Files do not show the settings that bundles add. %s", r.config.DumpAdvice())
+	r.noteBundles()
+}
+
+// noteBundles asks for a dump, unless the TODO for unread files already does.
+func (r *Result) noteBundles() {
+	if r.config.Complete || len(r.config.Unread) > 0 {
+		return
 	}
+	advice := r.config.DumpAdvice()
+	if hasProject := r.config.Code.Searched; hasProject {
+		advice = "To include them, add --console."
+	}
+	r.note("Files do not show the settings that bundles add. %s", advice)
 }
 
 func (r *Result) unsetNote() string {

@@ -1,6 +1,8 @@
 package importer
 
 import (
+	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -58,6 +60,7 @@ func TestImport_AssertsAbsenceOnlyIfComplete(t *testing.T) {
 			must.Equal(t, result.Spec.DiscardsFailedMessages, complete, text)
 			must.Equal(t, policy.Requirement(result.Spec).Bounded, complete, text)
 			must.Equal(t, strings.Contains(text, "TODO"), !complete, text)
+			must.Equal(t, strings.Contains(text, "set spec.discardsFailedMessages: true"), !complete, text)
 		}
 	}
 }
@@ -119,6 +122,17 @@ func TestImport_SuspendsPruningIfFilesAreUnread(t *testing.T) {
 		_, text := render(t, config, Options{})
 		must.Equal(t, must.Get(manifest.Parse("m", []byte(text))).Or(t)[0].Spec.Pruning.Suspend, unread != nil, text)
 	}
+}
+
+func TestImport_CommentsOnCodeWithoutSuspending(t *testing.T) {
+	config := load(t, "a: {dsn: 'doctrine://default', inbox: true, failure_transport: f}, f: 'redis://h/f'")
+	plain, _ := render(t, config, Options{})
+	config.Code.BatchHandlers = []messenger.Position{{File: "src/A\nkind: Secret\xff.php", Line: 3}}
+	config.Code.AfterCurrentBus = []messenger.Position{{File: "src/B.php"}, {File: "src/C.php"}, {File: "src/D.php"}}
+	result, text := render(t, config, Options{})
+	must.Contain(t, text, "# src/A kind: Secret", "uses BatchHandlerInterface.", "batchHandlers: true",
+		"# src/B.php and 2 other files use DispatchAfterCurrentBusStamp.", "dispatchesAfterCurrentBus")
+	must.Equal(t, reflect.DeepEqual(result.Spec, plain.Spec), true, text)
 }
 
 func TestImport_RequiresReplayWindow(t *testing.T) {
@@ -247,5 +261,26 @@ spec: {database: {secretRef: {name: db}}, transports: [{name: a, `+test.declared
 			must.Equal(t, difference.Unconfirmed, test.want == "b", difference, "is unconfirmed")
 		}
 		must.Equal(t, strings.Join(paths, " "), test.want, test.configured, test.declared)
+	}
+}
+
+func TestCompare_AcceptsOmittedSyncTransportOnlyIfUnconnected(t *testing.T) {
+	resource := must.Get(manifest.Parse("m", []byte(`apiVersion: messaginginbox.dev/v1alpha1
+kind: MessagingInbox
+metadata: {name: shop}
+spec: {database: {secretRef: {name: db}}, transports: [{name: a, type: doctrine}]}`))).Or(t)[0]
+	for transports, differs := range map[string]bool{
+		"s: 'sync://'": false,
+		"s: {dsn: 'sync://', failure_transport: a}":                        false, // unused without the option
+		"s: {dsn: 'sync://?failure_transport=true', failure_transport: a}": true,
+		"s: {dsn: 'sync://', outbox: a}":                                   true,
+		"s: {dsn: 'sync://', inbox: true}":                                 true,
+		"s: 'sync://', b: {dsn: 'amqp://h', failure_transport: s}":         true,
+		"s: 'sync://', b: {dsn: 'amqp://h', outbox: s}":                    true,
+		"s: 'amqp://h'": true,
+	} {
+		config := load(t, "a: {dsn: 'doctrine://default', inbox: true}, "+transports)
+		differences := must.Get(Compare(config, resource)).Or(t)
+		must.Equal(t, slices.Contains(differences, Difference{Transport: "s", Configured: "present"}), differs, transports)
 	}
 }

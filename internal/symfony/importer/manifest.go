@@ -13,6 +13,7 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
+	"github.com/messaginginbox/operator/internal/symfony/messenger"
 )
 
 // Manifest returns the resource as YAML. It omits defaults, and has TODOs and advice as comments.
@@ -27,8 +28,9 @@ func (r *Result) Manifest() ([]byte, error) {
 	err := head.encode(root)
 	spec := section{fields: r.shared.fields}
 	err = errors.Join(err, spec.encode(nodeAt(root, "spec")))
-	root.Content[len(root.Content)-2].HeadComment = r.advice // the key "spec", which nodeAt has just appended
+	lastKey(root).HeadComment = r.advice
 	list := nodeAt(root, "spec.transports")
+	lastKey(nodeAt(root, "spec")).HeadComment = codeComment(r.config.Code)
 	list.Kind = yaml.SequenceNode
 	for _, s := range r.transports {
 		item := &yaml.Node{Kind: yaml.MappingNode}
@@ -48,6 +50,33 @@ func (r *Result) Manifest() ([]byte, error) {
 		return nil, fmt.Errorf("encoding the manifest: %w", err)
 	}
 	return out.Bytes(), nil
+}
+
+// lastKey returns the key that nodeAt has most recently added to a map.
+func lastKey(node *yaml.Node) *yaml.Node { return node.Content[len(node.Content)-2] }
+
+// codeComment names the fields that the PHP files call for. Import cannot set them, because a text
+// search does not show on which transport a class runs.
+func codeComment(code messenger.Code) string {
+	var lines []string
+	if len(code.BatchHandlers) > 0 {
+		lines = append(lines, describeUses(code.BatchHandlers, messenger.BatchHandlerInterface),
+			`Make each batch handler idempotent, and set "batchHandlers: true" on its transport.`)
+	}
+	if len(code.AfterCurrentBus) > 0 {
+		lines = append(lines, describeUses(code.AfterCurrentBus, messenger.AfterCurrentBusStamp),
+			"Give each target an outbox, and list the targets in dispatchesAfterCurrentBus of the handler's transport.")
+	}
+	return strings.Join(lines, "\n")
+}
+
+// describeUses names the first file that uses a class. It omits the line, which would soon be out of date.
+func describeUses(uses []messenger.Position, class string) string {
+	first := display.OneLine(uses[0].File)
+	if len(uses) == 1 {
+		return fmt.Sprintf("%s uses %s.", first, class)
+	}
+	return fmt.Sprintf("%s and %s use %s.", first, display.Count(len(uses)-1, "other file"), class)
 }
 
 func (s *section) encode(node *yaml.Node) error {

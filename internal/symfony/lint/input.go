@@ -31,9 +31,9 @@ var fileNotRead = &Rule{
 var valueUnknown = &Rule{
 	ID:       "value-unknown",
 	Severity: Note,
-	Summary:  "A value is unknown, so the checks of its broker, the retention and the manifest are incomplete.",
+	Summary:  "A value is unknown, so the checks of its broker and the retention are incomplete.",
 	Fix:      "Provide the value as described.",
-	Causes:   []*Rule{fileNotRead},
+	Causes:   []*Rule{fileNotRead, manifestNotCompared},
 	check: func(s *subject, report reporter) {
 		for _, problem := range s.problems {
 			if problem.Value.IsUnknown() {
@@ -58,15 +58,32 @@ var valueInvalid = &Rule{
 	},
 }
 
+// manifestNotCompared is an error and not a note, because a pipeline that passes -f relies on the comparison.
+var manifestNotCompared = &Rule{
+	ID:       "manifest-not-compared",
+	Severity: Error,
+	Summary:  "A value is unknown or invalid, so the manifest could not be compared with the configuration.",
+	Fix:      "Provide or correct the value as described.",
+	Causes:   []*Rule{valueInvalid},
+	check: func(s *subject, report reporter) {
+		if !s.notCompared {
+			return
+		}
+		for _, problem := range s.problems {
+			report(problem.Value.At, "%s", problem.Message)
+		}
+	},
+}
+
 var manifestDiffers = &Rule{
 	ID:       "manifest-differs",
 	Severity: Error,
 	Summary:  "The manifest differs from the configuration, so the operator may delete records that are needed.",
 	Fix:      "Correct whichever of the two is wrong. inbox import prints the manifest that matches the configuration.",
 	check: func(s *subject, report reporter) {
-		for _, difference := range s.differences {
-			if !difference.Unconfirmed {
-				report(s.at(difference.Transport), "%s", difference)
+		for _, d := range s.differences {
+			if !d.Unconfirmed {
+				report(s.at(d.Transport), "%s", d)
 			}
 		}
 	},

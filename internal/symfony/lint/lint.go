@@ -45,9 +45,10 @@ type reporter func(at messenger.Position, format string, args ...any)
 // Rules returns all rules in the order in which they are reported.
 func Rules() []*Rule {
 	return []*Rule{
-		databaseNotPostgreSQL, fileNotRead, valueUnknown, valueInvalid, manifestDiffers,
+		databaseNotPostgreSQL, fileNotRead, valueInvalid, manifestNotCompared, valueUnknown, manifestDiffers,
 		inboxAbsent, identityStampsOff, transactionMissing, transactionNotFound, otherBusWithoutTransaction,
 		inboxMiddlewareMisplaced, inboxOnAnotherConnection, workInTwoDatabases, connectionUnknown,
+		batchHandler, dispatchAfterCurrentBus, codeNotSearched,
 		failureTransportAbsent, failureTransportCycle, failureTransportChained, amqpWithoutRetries,
 		transportsShareQueue, redisConsumerShared, redeliverTimeoutTooShort,
 		windowUnbounded, retentionTooShort, failureQueueNotRenewed, messageIDsHidden, handledMessagesKept,
@@ -69,6 +70,9 @@ type Location struct {
 // Report is the result of Run.
 type Report struct {
 	Findings []Finding `json:"findings"`
+	// Unconfirmed describes the manifest's values that the files lack, but that a bundle may add. They
+	// are no findings, because they must not fail a pipeline that has no PHP.
+	Unconfirmed []string `json:"unconfirmed,omitempty"`
 }
 
 // Run applies all rules except those whose IDs are in ignore. resources may be empty.
@@ -88,6 +92,9 @@ func Run(config *messenger.Configuration, resources []*v1alpha1.MessagingInbox, 
 		if locations := s.apply(rule); len(locations) > 0 {
 			report.Findings = append(report.Findings, Finding{rule, locations})
 		}
+	}
+	if !slices.Contains(ignore, manifestDiffers.ID) {
+		report.Unconfirmed = s.unconfirmed()
 	}
 	return report, nil
 }
@@ -120,6 +127,9 @@ func (r Report) String() string {
 		}
 		fmt.Fprintf(&out, "  fix: %s\n\n", finding.Fix)
 	}
+	for _, line := range r.Unconfirmed {
+		fmt.Fprintf(&out, "Unconfirmed: %s. To see whether a bundle adds it, add --console.\n", line)
+	}
 	fmt.Fprintf(&out, "errors: %d, warnings: %d, notes: %d\n", r.Count(Error), r.Count(Warning), r.Count(Note))
 	return out.String()
 }
@@ -132,8 +142,24 @@ type subject struct {
 	// specs holds the manifest's spec for each inbox or, failing that, the imported one.
 	specs []inboxSpec
 	// problems lists the values that prevented an import.
-	problems    importer.Problems
-	differences []importer.Difference
+	problems importer.Problems
+	// notCompared is true if such a value prevented the comparison with the manifest.
+	notCompared bool
+	differences []difference
+}
+
+// difference is a difference from one of the manifest's resources.
+type difference struct {
+	importer.Difference
+	// resource is empty if the manifest has only one.
+	resource string
+}
+
+func (d difference) String() string {
+	if d.resource == "" {
+		return d.Difference.String()
+	}
+	return fmt.Sprintf("%s of %q", d.Difference, d.resource)
 }
 
 type inboxSpec struct {
@@ -146,9 +172,7 @@ func newSubject(config *messenger.Configuration, resources []*v1alpha1.Messaging
 	s := &subject{Configuration: config}
 	s.covered = slices.DeleteFunc(slices.Clone(config.Transports), func(t *messenger.Transport) bool { return !t.HasInbox })
 	for _, resource := range resources {
-		differences, err := importer.Compare(config, resource)
-		s.addProblems(err)
-		s.differences = append(s.differences, differences...)
+		s.compare(resource, len(resources) > 1)
 		s.specs = append(s.specs, inboxSpec{resource.Spec.DeepCopy(), importer.InboxOf(config, &resource.Spec).Inbox, false})
 	}
 	for _, t := range importer.Inboxes(config) {
@@ -167,6 +191,31 @@ func newSubject(config *messenger.Configuration, resources []*v1alpha1.Messaging
 		spec.DiscardsFailedMessages = true
 	}
 	return s
+}
+
+func (s *subject) compare(resource *v1alpha1.MessagingInbox, isOneOfSeveral bool) {
+	differences, err := importer.Compare(s.Configuration, resource)
+	if err != nil {
+		s.notCompared = true
+		s.addProblems(err)
+	}
+	name := ""
+	if isOneOfSeveral {
+		name = resource.Name
+	}
+	for _, d := range differences {
+		s.differences = append(s.differences, difference{d, name})
+	}
+}
+
+func (s *subject) unconfirmed() []string {
+	var lines []string
+	for _, d := range s.differences {
+		if d.Unconfirmed {
+			lines = append(lines, display.OneLine(d.String()))
+		}
+	}
+	return lines
 }
 
 func (s *subject) addProblems(err error) {

@@ -149,6 +149,42 @@ func TestRun_UsesManifest(t *testing.T) {
 	must.Equal(t, ids(must.Get(Run(config, resources, nil)).Or(t)), redeliverTimeoutTooShort.ID+" "+retentionTooShort.ID)
 }
 
+// imported returns the resource that inbox import writes.
+func imported(t *testing.T, config *messenger.Configuration, name string) *v1alpha1.MessagingInbox {
+	t.Helper()
+	resource := &v1alpha1.MessagingInbox{Spec: *must.Get(importer.Import(config, importer.Options{})).Or(t).Spec}
+	resource.Name = name
+	return resource
+}
+
+func TestRun_FailsIfManifestCannotBeCompared(t *testing.T) {
+	resources := []*v1alpha1.MessagingInbox{imported(t, load(t), "shop")}
+	for override, want := range map[string]string{
+		orders("dsn: '%env(DSN)%'"):                        "manifest-not-compared",
+		"imports: [a.php]\n" + orders("dsn: '%env(DSN)%'"): "file-not-read manifest-not-compared",
+		"imports: [a.php]\n" + orders("outbox: typo"):      "file-not-read manifest-not-compared",
+		orders("outbox: typo"):                             "value-invalid",
+	} {
+		report := must.Get(Run(load(t, override), resources, nil)).Or(t)
+		must.Equal(t, ids(report), want, override)
+		must.Equal(t, report.Count(Error), 1, override)
+	}
+}
+
+func TestRun_NamesDifferingResourceIfThereAreSeveral(t *testing.T) {
+	config := load(t, orders("retry_strategy: {max_retries: 5}"))
+	resources := []*v1alpha1.MessagingInbox{imported(t, config, "current"), imported(t, load(t), "stale")}
+	must.Contain(t, must.Get(Run(config, resources, nil)).Or(t).String(), `but 3 in the manifest of "stale"`)
+}
+
+func TestRun_ListsUnconfirmedDifferencesWithoutFinding(t *testing.T) {
+	resources := []*v1alpha1.MessagingInbox{imported(t, load(t, transports("extra: 'amqp://h/%2f/extra'")), "shop")}
+	report := must.Get(Run(load(t), resources, nil)).Or(t)
+	must.Equal(t, ids(report), "")
+	must.EqualList(t, report.Unconfirmed, []string{"extra is absent in the configuration, but present in the manifest"})
+	must.EqualList(t, must.Get(Run(load(t), resources, []string{manifestDiffers.ID})).Or(t).Unconfirmed, nil)
+}
+
 var recommendation = regexp.MustCompile(`"orders" .* needs retention: (\d+)`)
 
 func TestRun_RecommendsRetentionThatOperatorAccepts(t *testing.T) {

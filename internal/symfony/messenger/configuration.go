@@ -17,6 +17,7 @@ type Configuration struct {
 	// Buses has at least one element. The first is the default bus.
 	Buses    []Bus
 	Doctrine Doctrine
+	Code     Code
 
 	// Complete is true if the input is a dump, the output of bin/console debug:config. Otherwise an
 	// absent setting may still be set by a bundle.

@@ -28,6 +28,8 @@ type Options struct {
 	// Migrations reports whether the application's directory shows Doctrine migrations. It is nil
 	// without a directory.
 	Migrations *bool
+	// Code is the result of searching the application's PHP files. It is empty without a directory.
+	Code Code
 	// Import returns the files that a resource in the named file refers to, and false if it cannot
 	// read all of them. If nil, no import is read.
 	Import func(from, resource string, optional bool) ([]Source, bool)
@@ -47,6 +49,7 @@ var (
 func Load(sources []Source, options Options) (*Configuration, error) {
 	config := &Configuration{Environment: cmp.Or(options.Environment, "prod"), Unread: slices.Clone(options.Unread)}
 	config.Doctrine.Migrations = options.Migrations
+	config.Code = options.Code
 	l := &loader{config: config, options: options, resolver: resolver{
 		parameters: map[string]Value{"kernel.environment": textValue(config.Environment)},
 		given:      options.Variables, dotenv: options.Dotenv, assumed: map[string]bool{}, used: map[string]bool{},

@@ -32,8 +32,9 @@ var customKernel = regexp.MustCompile(`function (?:configureContainer|registerCo
 
 // addTo adds the project's files to the options, and its variables to dotenv.
 func (d *directory) addTo(options *messenger.Options, dotenv *messenger.Dotenv) error {
-	if !d.exists("config") && !d.exists("bin/console") {
-		return fmt.Errorf("%s has no config directory: pass the application's root with --project", d.path)
+	if !d.isApplication() {
+		return fmt.Errorf("%s is not a Symfony application, because it has neither bin/console nor config/packages: "+
+			"pass the application's directory with --project", describeDirectory(d.path))
 	}
 	env := options.Environment
 	for _, pattern := range []string{"packages/*", "packages/" + env + "/*", "services.*", "services_" + env + ".*"} {
@@ -53,7 +54,21 @@ func (d *directory) addTo(options *messenger.Options, dotenv *messenger.Dotenv) 
 	}
 	options.Import = d.readImport
 	options.Migrations = new(d.usesMigrations())
+	options.Code = d.searchCode(defaultSearchLimits)
 	return d.addDotenv(dotenv, env)
+}
+
+// isApplication looks for Symfony's files. Many other projects have a config directory too.
+func (d *directory) isApplication() bool {
+	return d.exists("bin/console") || d.exists("config/packages") || len(d.glob("config/services*")) > 0
+}
+
+// describeDirectory names a directory in a message.
+func describeDirectory(name string) string {
+	if name == "." {
+		return "the working directory"
+	}
+	return name
 }
 
 // usesMigrations reports whether DoctrineMigrationsBundle is installed or a migration exists. The

@@ -22,7 +22,8 @@ type Input struct {
 	// Files names dumps or YAML files. The name "-" reads Stdin.
 	Files []string
 	Stdin io.Reader
-	// Dir is the application's directory. It may be empty.
+	// Dir is the application's directory. If it is empty, the working directory is used, unless Files
+	// are the only input.
 	Dir string
 	// Console runs bin/console debug:config in Dir. Without it, no application code is executed.
 	Console bool
@@ -35,11 +36,9 @@ type Input struct {
 
 // Load reads the input.
 func Load(ctx context.Context, in Input) (*messenger.Configuration, error) {
-	if in.Dir == "" && in.Console {
-		return nil, errors.New("--console needs the application's directory: pass it with --project")
-	}
-	if in.Dir == "" && len(in.Files) == 0 {
-		return nil, errors.New("no input: pass the output of bin/console debug:config messenger, or --project DIR")
+	needsProject := in.Console || len(in.Files) == 0
+	if in.Dir == "" && needsProject {
+		in.Dir = "."
 	}
 	given, err := in.givenVariables()
 	if err != nil {
@@ -114,7 +113,7 @@ func (in Input) readFiles() ([]messenger.Source, error) {
 		case len(sources[i].Content) == 0: // debug:config probably failed; do not fall back to the YAML files.
 			return nil, fmt.Errorf("%s is empty: check the command that wrote it", sources[i].Name)
 		case manifestKind.Match(sources[i].Content):
-			return nil, fmt.Errorf("%s is a manifest, not Symfony configuration: run inbox check -f %s", sources[i].Name, file)
+			return nil, fmt.Errorf("%s is a manifest, not Symfony configuration: run inbox lint -f %s", sources[i].Name, file)
 		}
 	}
 	return sources, nil
@@ -141,9 +140,13 @@ func (in Input) loadFromConsole(
 		}
 		err = errors.New("unexpected output")
 	}
+	if errors.Is(err, exec.ErrNotFound) {
+		return nil, fmt.Errorf(`--console needs php on the PATH: save the output of "bin/console debug:config messenger --env=%s" `+
+			`where PHP runs, and pass that file with --project %s`, in.Environment, in.Dir)
+	}
 	// The console's messages are not shown, because they may contain credentials.
 	return nil, fmt.Errorf(`the console failed (%w): run "php bin/console debug:config messenger --env=%s" in %s to see why`,
-		err, in.Environment, in.Dir)
+		err, in.Environment, describeDirectory(in.Dir))
 }
 
 func (in Input) debugConfig(ctx context.Context, variables map[string]string, path ...string) (messenger.Source, error) {

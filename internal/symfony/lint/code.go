@@ -1,0 +1,61 @@
+package lint
+
+import (
+	"slices"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/symfony/messenger"
+)
+
+// These rules also apply while no transport has an inbox, so that they warn before one is switched on.
+
+var batchHandler = &Rule{
+	ID:       "batch-handler",
+	Severity: Warning,
+	Summary:  "The inbox does not record the messages of a batch handler, so a redelivery repeats their work.",
+	Fix:      "Make the handler idempotent. Then set batchHandlers: true on its transport in the manifest, and pass it with -f.",
+	check: func(s *subject, report reporter) {
+		if s.declares(func(t v1alpha1.Transport) bool { return t.BatchHandlers }) {
+			return
+		}
+		for _, at := range s.Code.BatchHandlers {
+			report(at, "uses %s", messenger.BatchHandlerInterface)
+		}
+	},
+}
+
+var dispatchAfterCurrentBus = &Rule{
+	ID:       "dispatch-after-current-bus",
+	Severity: Warning,
+	Summary:  "With an inbox, a handler fails if it dispatches after the current bus, unless every target has an outbox.",
+	Fix: "Give each target transport an outbox, in Symfony and in the manifest. " +
+		"Then list the targets in dispatchesAfterCurrentBus of the handler's transport, and pass the manifest with -f. " +
+		"If this code never runs on a transport with an inbox, pass --ignore dispatch-after-current-bus to inbox lint.",
+	check: func(s *subject, report reporter) {
+		if s.declares(func(t v1alpha1.Transport) bool { return len(t.DispatchesAfterCurrentBus) > 0 }) {
+			return
+		}
+		for _, at := range s.Code.AfterCurrentBus {
+			report(at, "uses %s", messenger.AfterCurrentBusStamp)
+		}
+	},
+}
+
+// declares reports whether any transport of the manifest has a field. One is enough, because a text
+// search cannot tell on which transport a class runs.
+func (s *subject) declares(hasField func(v1alpha1.Transport) bool) bool {
+	return slices.ContainsFunc(s.specs, func(spec inboxSpec) bool { return slices.ContainsFunc(spec.Transports, hasField) })
+}
+
+var codeNotSearched = &Rule{
+	ID:       "code-not-searched",
+	Severity: Note,
+	Summary:  "Some PHP code was not searched for batch handlers and dispatches after the current bus.",
+	Fix: "Search that code for " + messenger.BatchHandlerInterface + " and " + messenger.AfterCurrentBusStamp +
+		" yourself. Then pass --ignore code-not-searched to inbox lint.",
+	check: func(s *subject, report reporter) {
+		for _, skipped := range s.Code.Skipped {
+			report(skipped.At, "%s", skipped.Reason)
+		}
+	},
+}
