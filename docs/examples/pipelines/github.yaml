@@ -2,7 +2,7 @@
 name: inbox
 on:
   pull_request:
-    paths: ['config/**', '.env*', composer.lock, deploy/inbox.yaml]
+    paths: ['config/**', 'src/**', '.env*', composer.lock, deploy/inbox.yaml]
 permissions:
   contents: read
 jobs:
@@ -16,6 +16,6 @@ jobs:
       run: go install github.com/messaginginbox/operator/cmd/inbox@latest
     - name: Lint the configuration and compare it with the manifest
       # Add --console in a job that has PHP and has run composer install.
-      run: inbox lint --project . -f deploy/inbox.yaml --strict
+      run: inbox lint -f deploy/inbox.yaml --strict
     - name: Check that the resource would be Ready
       run: inbox check -f deploy/inbox.yaml

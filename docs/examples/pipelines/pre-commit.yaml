@@ -4,7 +4,7 @@ repos:
   hooks:
   - id: inbox-lint
     name: lint the Messenger configuration
-    entry: inbox lint --project . -f deploy/inbox.yaml
+    entry: inbox lint -f deploy/inbox.yaml
     language: system
     pass_filenames: false
     files: ^(config/|\.env|deploy/inbox\.yaml)
