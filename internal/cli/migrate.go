@@ -14,6 +14,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/observe"
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
@@ -31,10 +32,10 @@ func newMigrateCommand() *cobra.Command {
 	m := &migrateFlags{}
 	command := &cobra.Command{
 		Use:   "migrate -f FILE",
-		Short: "Create the inbox table of a manifest, or add its missing indexes",
+		Short: "Create the inbox table, or add its missing indexes",
 		Long: `Compares the table with the manifest and applies the missing steps, as the operator does: it
 creates the table or builds an index concurrently. It drops only an invalid index that an
-interrupted build left behind.
+interrupted build left behind. It names each step on standard error before the step starts.
 
 spec.schema.policy, spec.schema.approvedPlan and spec.suspend decide whether the plan may be
 applied. The connection URL comes from the environment variable ` + databaseURLVariable + `.
@@ -43,7 +44,7 @@ Exit code 0: the table is up to date, or --dry-run printed a plan. 4: the manife
 permit the plan, or the table needs a manual change. 1: an error.`,
 		Example: `  inbox migrate -f inbox.yaml --dry-run > migration.sql
   inbox migrate -f inbox.yaml`,
-		Args: cobra.NoArgs,
+		Args: noResource(""),
 		RunE: func(command *cobra.Command, _ []string) error { return m.run(command) },
 	}
 	addSingleManifestFlags(command, &m.files, &m.output)
@@ -83,7 +84,8 @@ func (m *migrateFlags) run(command *cobra.Command) error {
 
 // runMigration applies the migration that config describes and prints the result.
 func runMigration(ctx context.Context, command *cobra.Command, config runconfig.Config, format string) error {
-	verdict, err := runner.Migrate(ctx, config, environment(command))
+	announce := func(step dbschema.Step) { command.PrintErrf("Starting to %s.\n", display.OneLine(step.Description)) }
+	verdict, err := runner.Migrate(ctx, config, environment(command), announce)
 	if err != nil {
 		return err
 	}

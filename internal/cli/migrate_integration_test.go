@@ -15,6 +15,7 @@ import (
 	"github.com/messaginginbox/operator/internal/run/runner"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/support/wait"
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
@@ -36,6 +37,38 @@ func TestMigrate_FollowsSchemaPolicy(t *testing.T) {
 
 	pgtest.ExecuteAt(t, url, "ALTER TABLE messenger_inbox DROP handled_at")
 	migrate("").must(t, exitRefused, "handled_at", "manual change")
+}
+
+func TestMigrate_NamesStepsOnStandardError(t *testing.T) {
+	t.Parallel()
+	url, file := newDatabase(t), writeManifest(t, "")
+	dryRun := finish(t, command(url, "migrate", "-f", file, "--dry-run"), nil).must(t, exitDone)
+	must.Equal(t, strings.Contains(dryRun.stdout+dryRun.stderr, "Starting"), false, "a dry run starts a step")
+
+	out := finish(t, command(url, "migrate", "-f", file, "-o", "json"), nil).must(t, exitDone)
+	must.Equal(t, out.stderr, `Starting to create table "public"."messenger_inbox".`+"\nStarting to create its index for pruning.\n")
+	must.Equal(t, decode[runner.SchemaReport](t, out.stdout).Ready, true)
+}
+
+func TestMigrate_NamesIndexBuildWhileItWaits(t *testing.T) {
+	t.Parallel()
+	url := newDatabase(t, symfony.InboxTable)
+	writer := pgtest.Connect(t, url)
+	pgtest.Execute(t, writer, `BEGIN; LOCK TABLE messenger_inbox IN ROW EXCLUSIVE MODE`)
+	stderr := must.Get(os.Create(filepath.Join(t.TempDir(), "stderr"))).Or(t)
+	must.Cleanup(t, stderr.Close)
+	migrate := command(url, "migrate", "-f", writeManifest(t, ""))
+	migrate.Stderr = stderr
+	must.Succeed(t, migrate.Start())
+
+	wait.Until(t, "the build waits for the writer", func() bool {
+		return pgtest.ValueAt[bool](t, url, `SELECT EXISTS (SELECT FROM pg_stat_progress_create_index WHERE datname = current_database())`)
+	})
+	printed := must.Get(os.ReadFile(stderr.Name())).Or(t)
+	pgtest.Execute(t, writer, `COMMIT`)
+
+	must.Succeed(t, migrate.Wait())
+	must.Contain(t, string(printed), "Starting to create index ")
 }
 
 // runShell runs a script in a directory that has inbox.yaml. psql stops at the first error.

@@ -30,7 +30,7 @@ const (
 	lockNotAvailable      = "55P03" // after lock_timeout
 )
 
-// ApplyOptions limit how long Apply may wait and run. Zero values mean the defaults.
+// ApplyOptions limit how long Apply may wait and run, and report its progress. Zero values mean the defaults.
 type ApplyOptions struct {
 	// AdvisoryLockTimeout is how long to wait for another Apply on the same table.
 	// Default: 10 s.
@@ -43,15 +43,20 @@ type ApplyOptions struct {
 	// BuildTimeout limits a concurrent build, including its wait for older transactions. The build
 	// does not block readers or writers. Default: 30 min.
 	BuildTimeout time.Duration
+	// BeforeStep is called before each step starts. If nil, steps are not reported.
+	BeforeStep func(Step)
 }
 
-// withDefaults returns a copy in which unset timeouts have their defaults.
+// withDefaults returns a copy in which unset fields have their defaults.
 func (o ApplyOptions) withDefaults() ApplyOptions {
 	filled := o
 	filled.AdvisoryLockTimeout = cmp.Or(o.AdvisoryLockTimeout, defaultAdvisoryLockTimeout)
 	filled.LockTimeout = cmp.Or(o.LockTimeout, defaultLockTimeout)
 	filled.StatementTimeout = cmp.Or(o.StatementTimeout, defaultStatementTimeout)
 	filled.BuildTimeout = cmp.Or(o.BuildTimeout, defaultBuildTimeout)
+	if o.BeforeStep == nil {
+		filled.BeforeStep = func(Step) {}
+	}
 	return filled
 }
 
@@ -115,6 +120,7 @@ func Apply(ctx context.Context, conn *pgx.Conn, c Contract, digest string, optio
 func applyPlan(ctx context.Context, conn *pgx.Conn, c Contract, plan Plan, options ApplyOptions) error {
 	if plan.Steps[0].Concurrent {
 		for _, step := range plan.Steps {
+			options.BeforeStep(step)
 			if err := applyConcurrently(ctx, conn, c, step, options); err != nil {
 				return err
 			}
@@ -123,6 +129,7 @@ func applyPlan(ctx context.Context, conn *pgx.Conn, c Contract, plan Plan, optio
 	}
 	return pgx.BeginFunc(ctx, conn, func(tx pgx.Tx) error {
 		for _, step := range plan.Steps {
+			options.BeforeStep(step)
 			_, err := tx.Exec(ctx, step.SQL)
 			if step.Kind == SetOwner && hasCode(err, insufficientPrivilege, undefinedObject) {
 				return failf(errclass.WaitingOnUser, errclass.ReasonPermissionDenied, "The table cannot be assigned to %s. "+

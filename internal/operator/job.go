@@ -36,7 +36,7 @@ func runJob(command *cobra.Command, config runconfig.Config) error {
 	env := config.Connections(runconfig.SecretsDir)
 	runner.AwaitDatabase(ctx, env, config.ConnectWait.Duration, command.ErrOrStderr())
 	if config.Migrate != nil {
-		verdict, err := runner.Migrate(ctx, config, env)
+		verdict, err := runner.Migrate(ctx, config, env, nil)
 		if err != nil {
 			return err
 		}

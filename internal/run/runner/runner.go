@@ -16,10 +16,12 @@ import (
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 )
 
-// Migrate applies the approved plan and returns the resulting state of the table.
-func Migrate(ctx context.Context, config runconfig.Config, env runconfig.Connections) (dbschema.Verdict, error) {
+// Migrate applies the approved plan and returns the resulting state of the table. beforeStep may be nil.
+func Migrate(
+	ctx context.Context, config runconfig.Config, env runconfig.Connections, beforeStep func(dbschema.Step),
+) (dbschema.Verdict, error) {
 	return withTable(ctx, config.Table, env, func(conn *pgx.Conn) (dbschema.Observed, error) {
-		options := dbschema.ApplyOptions{BuildTimeout: config.Migrate.BuildTimeout.Duration}
+		options := dbschema.ApplyOptions{BuildTimeout: config.Migrate.BuildTimeout.Duration, BeforeStep: beforeStep}
 		return dbschema.Apply(ctx, conn, config.Table, config.Migrate.ApprovedPlan, options)
 	})
 }
