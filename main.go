@@ -20,5 +20,7 @@ func main() {
 // under cli.Main, whose error messages can contain row data.
 func isOperatorCommand(arguments []string) bool {
 	command, _, err := operator.NewCommand().Find(arguments)
-	return err == nil && command.HasParent()
+	// The CLI prints every help, because it wraps the lines.
+	onlyAsksForHelp := len(arguments) == 2 && (arguments[1] == "--help" || arguments[1] == "-h")
+	return err == nil && command.HasParent() && !onlyAsksForHelp
 }

@@ -6,72 +6,58 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
-	"k8s.io/client-go/tools/clientcmd"
 )
 
-// commandPage documents a binary and all of its subcommands.
-func commandPage(root *cobra.Command) string {
-	var page strings.Builder
-	fmt.Fprintf(&page, "# %s\n\n%s\n\n| Command | Description |\n|---|---|\n", root.Name(), cmp.Or(root.Long, root.Short))
-	commands := subcommands(root)
-	for _, command := range commands {
-		fmt.Fprintf(&page, "| %s | %s |\n", commandLink(command), command.Short)
-	}
-	// Some commands exist both in the CLI and in the kubectl plugin.
-	documented := map[string]*cobra.Command{}
-	for _, command := range commands {
-		fmt.Fprintf(&page, "\n## %s\n\n", command.CommandPath())
-		description, flags := cmp.Or(command.Long, command.Short), flagSection(command)
-		if first, ok := documented[description+flags]; ok {
-			fmt.Fprintf(&page, "Same as %s.\n", commandLink(first))
-			continue
+// scriptingSection describes the exit codes and the JSON output of the CLI and the plugin.
+var scriptingSection = strings.ReplaceAll(`
+## Exit codes
+
+A code means the same in every command. The description of a command gives its exact conditions.
+
+| Code | Meaning | Commands |
+|---|---|---|
+| 0 | The command did its work. | All |
+| 1 | An error occurred, or the command found a problem: a message at risk, a failed check or drill, or a lint error. | All |
+| 3 | A time limit or a signal ended the command, and work is left. | 'inbox prune', 'kubectl inbox prune', 'kubectl inbox acknowledge' |
+| 4 | The command refused to delete records or to change the table. | 'inbox prune', 'inbox migrate', 'kubectl inbox prune' |
+
+## JSON output
+
+With '-o json', standard output has one object. Progress, warnings and errors go to standard error. The main lists of a
+result, such as 'messages' and 'inboxes', are '[]' if they are empty. Optional details, such as 'warnings', are omitted.
+`, "'", "`")
+
+// commandPage documents programs and their commands. The overview follows their lists of commands.
+func commandPage(overview string, programs ...*cobra.Command) string {
+	var lists, details strings.Builder
+	heading := "#"
+	for _, program := range programs {
+		fmt.Fprintf(&lists, "%s %s\n\n%s\n\n| Command | Description |\n|---|---|\n",
+			heading, program.CommandPath(), cmp.Or(program.Long, program.Short))
+		heading = "\n##"
+		for _, command := range program.Commands() {
+			if command.IsAvailableCommand() {
+				fmt.Fprintf(&lists, "| %s | %s |\n", commandLink(command), command.Short)
+				details.WriteString(commandSection(command))
+			}
 		}
-		documented[description+flags] = command
-		// Indented help text becomes a code block, which keeps its columns and placeholders such as <NAME>.
-		fmt.Fprintf(&page, "```text\n%s\n```\n\n%s\n", command.UseLine(), strings.ReplaceAll(description, "\n  ", "\n    "))
-		if command.HasExample() {
-			fmt.Fprintf(&page, "\nExamples:\n\n```text\n%s\n```\n", command.Example)
-		}
-		page.WriteString(flags)
 	}
-	return page.String()
+	return lists.String() + overview + details.String()
 }
 
-// subcommands returns the visible descendants of a command, direct children first.
-func subcommands(parent *cobra.Command) []*cobra.Command {
-	var children, nested []*cobra.Command
-	for _, child := range parent.Commands() {
-		if child.IsAvailableCommand() {
-			children = append(children, child)
-			nested = append(nested, subcommands(child)...)
-		}
+func commandSection(command *cobra.Command) string {
+	// Indented help text becomes a code block, which keeps its columns and placeholders such as <NAME>.
+	description := strings.ReplaceAll(cmp.Or(command.Long, command.Short), "\n  ", "\n    ")
+	section := fmt.Sprintf("\n## %s\n\n```text\n%s\n```\n\n%s\n", command.CommandPath(), command.UseLine(), description)
+	if command.HasExample() {
+		section += "\nExamples:\n\n```text\n" + command.Example + "\n```\n"
 	}
-	return append(children, nested...)
+	if command.HasAvailableLocalFlags() {
+		section += "\nFlags:\n\n```text\n" + command.LocalFlags().FlagUsagesWrapped(110) + "```\n"
+	}
+	return section
 }
 
 func commandLink(command *cobra.Command) string {
 	return fmt.Sprintf("[%s](#%s)", command.CommandPath(), strings.ReplaceAll(command.CommandPath(), " ", "-"))
-}
-
-// flagSection lists a command's flags, and summarizes those that it shares with kubectl.
-func flagSection(command *cobra.Command) string {
-	var own, kubectl pflag.FlagSet
-	if command.Flag(clientcmd.FlagContext) != nil {
-		clientcmd.BindOverrideFlags(&clientcmd.ConfigOverrides{}, &kubectl, clientcmd.RecommendedConfigOverrideFlags(""))
-		kubectl.String(clientcmd.RecommendedConfigPathFlag, "", "")
-	}
-	command.LocalFlags().VisitAll(func(flag *pflag.Flag) {
-		if kubectl.Lookup(flag.Name) == nil {
-			own.AddFlag(flag)
-		}
-	})
-	var section string
-	if own.HasAvailableFlags() {
-		section = "\nFlags:\n\n```text\n" + own.FlagUsagesWrapped(110) + "```\n"
-	}
-	if kubectl.HasFlags() {
-		section += "\nAccepts kubectl's connection flags, such as `--namespace` and `--context`.\n"
-	}
-	return section
 }

@@ -31,6 +31,7 @@ nav:
 - Guides:
   - Import an application: docs/guides/import.md
   - Lint: docs/guides/lint.md
+  - Audit waiting messages: docs/guides/audit.md
   - Database: docs/guides/database.md
   - For the database administrator: docs/guides/dba.md
   - Managed PostgreSQL: docs/guides/managed-postgresql.md

@@ -40,44 +40,13 @@ messages whose records Symfony will delete, or may have deleted.
 
 It reads the inbox table and the Doctrine queues in the same database. It needs only SELECT on these
 tables, and the connection URL in ` + databaseURLVariable + `. With -f, it takes the table and the
-retention from a manifest, and also reads its failure queues and outboxes in Redis or other databases.
-Without -f, it assumes that records last for Symfony's default of 7 days. --list then assumes 162h,
-after which the operator would delete them.
+retention from a manifest, and also reads its failure queues and outboxes in Redis or other databases,
+with the variables of "inbox prune". Without -f, it assumes that records last for Symfony's default
+of 7 days.
 
-These messages do not count as at risk:
-
-  renewed      The operator or inbox prune keeps its record. Their last scan of its queue must be
-               younger than 72 hours, and younger than half the retention.
-  in progress  It was handled within the last minute, and has waited for less than an hour. Its
-               worker may be about to acknowledge it.
-  old, no id   It has no id and failed over 7 days ago. Its sender may have been fixed since.
-
---list prints each failed message instead. ROW is the id that messenger:failed:retry takes, and AGE
-is the time since the message entered the queue. Long class names are shortened, except with -o json.
-VERDICT says whether the transport in which the message last failed has handled it:
-
-  handled      The inbox has a record of the message. Do not retry it.
-  not-handled  The inbox has no record, and would still have one if the message had been handled.
-               You can retry it. This verdict needs a UUIDv7 id, which shows when the message was sent.
-  unknown      The inbox cannot tell, for example because the record may have been deleted. The
-               reason is printed below the list.
-  no-id        The message has no id, so the inbox cannot record it.
-  unreadable   The id cannot be read, as with a claim check or a custom serializer.
-
-Before you retry a message with one of the last three verdicts, check in the application's data
-whether its work was done.
-
-not-handled can be wrong, for example if the inbox was switched off for a while, or if the queue was
-restored from a backup. All such cases are printed below the list. No verdict covers effects outside
-the transaction, such as HTTP calls, or a delivery before the message got its id. A retry with
---redispatch also reaches the message's other transports, which the verdict does not cover either.
-
-A message counts as failed if it has Symfony's failure stamp. Without a readable stamp, it is listed if
-the manifest or --failure-queue names its queue. It is also listed if the name of its queue or table
-contains fail, dead, dlq or error. The list is printed after all queues were read, and needs about
-1 KiB of memory per message.
-
-` + environmentHelp + `
+--list prints a verdict for each failed message instead: handled, not-handled, unknown, no-id or
+unreadable. Before you retry a message, read the explanation below the list. For the details, see
+docs/guides/audit.md.
 
 Exit code 0: nothing is at risk, or the list is complete. 1: a message is at risk (not with --list),
 or a table or queue could not be read.`
@@ -91,8 +60,8 @@ func newAuditCommand() *cobra.Command {
 		Example: `  inbox audit
   inbox audit --list
   inbox audit --list --verdict not-handled -f inbox.yaml -o json
-  inbox audit --table shop.inbox --queue-table messenger_messages,failed_messages -o json`,
-		Args: cobra.NoArgs,
+  inbox audit --table shop.inbox --queue-table messenger_messages,failed`,
+		Args: noResource(""),
 		RunE: func(command *cobra.Command, _ []string) error { return a.run(command) },
 	}
 	addSingleManifestFlags(command, &a.files, &a.output)
@@ -130,6 +99,8 @@ func (a *auditFlags) run(command *cobra.Command) error {
 	case a.list:
 		return errors.Join(printer.finish(command.OutOrStdout()), reportOmissions(command, result))
 	case a.output == outputJSON:
+		result.Transports = orEmpty(result.Transports)
+		result.Queues = orEmpty(result.Queues)
 		err = printJSON(command.OutOrStdout(), result)
 	default:
 		err = printAudit(command.OutOrStdout(), result, a.retentionNote(options.Retention))

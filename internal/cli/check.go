@@ -26,16 +26,15 @@ import (
 
 func newCheckCommand() *cobra.Command {
 	var (
-		files       []string
-		output      string
-		databaseURL string
-		leaseID     string
+		files   []string
+		output  string
+		leaseID string
 	)
 	command := &cobra.Command{
 		Use:   "check -f FILE...",
 		Short: "Evaluate manifests as the operator would, without a cluster",
 		Long: `Evaluates MessagingInbox manifests and prints the conditions that the operator would set. With
---database-url or INBOX_DATABASE_URL, it also inspects the database and scans the queues.
+INBOX_DATABASE_URL, it also inspects the database and scans the queues.
 An empty value is an error.
 The command is read-only, and does not require the secretRef fields that a cluster needs.
 
@@ -58,6 +57,7 @@ The check is no monitor: it passes if no run has ever happened. Monitor the exit
   inbox check -f orders.yaml -f shop.yaml -o json
   INBOX_DATABASE_URL=postgresql://... inbox check -f inbox.yaml \
     --lease="$(kubectl get inbox orders -o jsonpath={.status.retention.lease})"`,
+		Args: onlyFurtherManifests(""),
 		RunE: func(command *cobra.Command, arguments []string) error {
 			inboxes, err := readManifests(append(files, arguments...))
 			if err != nil {
@@ -66,40 +66,29 @@ The check is no monitor: it passes if no run has ever happened. Monitor the exit
 			if err = useLease(leaseID, inboxes...); err != nil {
 				return err
 			}
-			if databaseURL, err = databaseToCheck(command, databaseURL); err != nil {
+			env, err := environmentToCheck(environment(command))
+			if err != nil {
 				return err
-			}
-			var env runconfig.Env
-			if databaseURL != "" {
-				env = runconfig.Env{}
-				maps.Copy(env, environment(command))
-				env[databaseURLVariable] = databaseURL
 			}
 			return printChecks(command.OutOrStdout(), output, checkAll(command.Context(), inboxes, env))
 		},
 	}
 	addManifestFlags(command, &files, &output)
-	command.Flags().StringVar(&databaseURL, "database-url", "",
-		"URL of the database to inspect; prefer "+databaseURLVariable+", because arguments are visible to other processes")
 	addLeaseFlag(command, &leaseID)
 	return command
 }
 
-// databaseToCheck returns the URL from --database-url or the environment, or "" if neither is set. An empty
-// value is an error: it usually comes from an unset shell variable, and the check would pass without a database.
-func databaseToCheck(command *cobra.Command, flagValue string) (string, error) {
-	if command.Flags().Changed("database-url") {
-		if flagValue == "" {
-			return "", errors.New("--database-url is empty, so no database would be inspected: " +
-				"leave it out to check the manifests alone")
-		}
-		return flagValue, nil
+// environmentToCheck returns env, or nil if env names no database. An empty URL is an error: it usually
+// comes from an unset shell variable, and the check would pass without a database.
+func environmentToCheck(env runconfig.Env) (runconfig.Env, error) {
+	url, isSet := env[databaseURLVariable]
+	if !isSet {
+		return nil, nil
 	}
-	url, isSet := environment(command)[databaseURLVariable]
-	if isSet && url == "" {
-		return "", fmt.Errorf("the environment variable %s is empty; set it to the connection URL", databaseURLVariable)
+	if url == "" {
+		return nil, fmt.Errorf("the environment variable %s is empty; set it to the connection URL", databaseURLVariable)
 	}
-	return url, nil
+	return env, nil
 }
 
 // checkReport is the result of checking one resource.
@@ -300,6 +289,14 @@ func readManifests(files []string) ([]*v1alpha1.MessagingInbox, error) {
 		}
 	}
 	return inboxes, errors.Join(errs...)
+}
+
+// orEmpty replaces nil, which JSON would show as null, with an empty list.
+func orEmpty[T any](list []T) []T {
+	if list == nil {
+		return []T{}
+	}
+	return list
 }
 
 func printJSON(out io.Writer, value any) error {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -32,17 +33,22 @@ func newCluster() *cluster {
 	return &cluster{rules: clientcmd.NewDefaultClientConfigLoadingRules()}
 }
 
-// addFlags adds kubectl's flags.
+// addFlags adds kubectl's flags. The help shows only the common ones.
 func (c *cluster) addFlags(command *cobra.Command) {
 	names := clientcmd.RecommendedConfigOverrideFlags("")
 	names.ClusterOverrideFlags.APIServer.ShortName = "s"
 	// Omit --username and --password. An empty name keeps a flag from being registered.
 	names.AuthOverrideFlags.Username.LongName = ""
 	names.AuthOverrideFlags.Password.LongName = ""
-	flags := command.Flags()
-	flags.StringVar(&c.rules.ExplicitPath, clientcmd.RecommendedConfigPathFlag, "",
-		"Path to the kubeconfig file to use for CLI requests.")
-	clientcmd.BindOverrideFlags(&c.overrides, flags, names)
+	names.ContextOverrideFlags.Namespace.Description = "the namespace (default: that of the context)"
+	names.CurrentContext.Description = "the kubeconfig context to use"
+	var overrides pflag.FlagSet
+	clientcmd.BindOverrideFlags(&c.overrides, &overrides, names)
+	overrides.VisitAll(func(flag *pflag.Flag) {
+		flag.Hidden = flag.Name != clientcmd.FlagNamespace && flag.Name != clientcmd.FlagContext
+	})
+	command.Flags().AddFlagSet(&overrides)
+	command.Flags().StringVar(&c.rules.ExplicitPath, clientcmd.RecommendedConfigPathFlag, "", "the kubeconfig file to use")
 	complete(command, "namespace", c.completeNamespaces)
 	complete(command, "context", c.completeContexts)
 }

@@ -16,7 +16,7 @@ func newGrantsCommand() *cobra.Command {
 	)
 	command := &cobra.Command{
 		Use:   "grants -f FILE...",
-		Short: "Print the SQL that grants each database role its minimum privileges",
+		Short: "Print the SQL that grants each role its minimum privileges",
 		Long: `Prints the SQL that grants the minimum privileges required by MessagingInbox manifests, for
 PostgreSQL 13 to 18. The command does not connect to a database.
 
@@ -28,6 +28,7 @@ role. The roles must exist. In the example, ADMIN_URL connects as a superuser.`,
   inbox grants -f inbox.yaml --observing-role=shop_inbox | psql "$ADMIN_URL"
 
   inbox grants -f inbox.yaml --observing-role=shop_inbox --handler-role=shop`,
+		Args: onlyFurtherManifests(""),
 		RunE: func(command *cobra.Command, arguments []string) error {
 			if roles.Observe == "" || roles.Migrate == "" || roles.Prune == "" {
 				return errors.New("a role name is empty; only --handler-role is optional")

@@ -21,7 +21,7 @@ func newReleaseLeaseCommand() *cobra.Command {
 	var files []string
 	command := &cobra.Command{
 		Use:   "release-lease ID -f FILE",
-		Short: "Remove the lease of a deleted MessagingInbox, or correct a manifest's own",
+		Short: "Remove an abandoned lease, or lower a manifest's own",
 		Long: `Removes a retention lease from the inbox table of the manifest, before it expires. Other
 resources may then delete the records that it protected. Release a lease only if its resource
 is gone and none of its messages can be redelivered. Only rows that have not been refreshed for
@@ -42,7 +42,7 @@ environment variable ` + databaseURLVariable + `; its role needs SELECT and DELE
 Exit code 0: rows were removed, or the lease was lowered. 1: nothing was changed, unparsable rows
 remain, or an error.`,
 		Example: "  inbox release-lease 3f2a91bc07 -f inbox.yaml",
-		Args:    cobra.ExactArgs(1),
+		Args:    exactlyOneLeaseID,
 		RunE: func(command *cobra.Command, arguments []string) error {
 			id := arguments[0]
 			if err := validateLeaseID(id); err != nil {
@@ -57,6 +57,13 @@ remain, or an error.`,
 	}
 	command.Flags().StringArrayVarP(&files, "filename", "f", nil, "a manifest that names the table, or - for standard input")
 	return command
+}
+
+func exactlyOneLeaseID(command *cobra.Command, arguments []string) error {
+	if len(arguments) != 1 || isFile(arguments[0]) {
+		return fmt.Errorf("%s takes one lease id as its argument; name the manifest with -f", command.CommandPath())
+	}
+	return nil
 }
 
 func releaseLease(command *cobra.Command, inbox *v1alpha1.MessagingInbox, id string) error {

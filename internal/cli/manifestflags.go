@@ -24,7 +24,7 @@ const (
 const environmentHelp = `Environment variables take the place of the manifest's Secrets, which only a
 cluster requires:
 
-  INBOX_DATABASE_URL      the inbox's database, including the Doctrine queues in it
+  INBOX_DATABASE_URL      the inbox's database, including its Doctrine queues
   INBOX_QUEUE_<NAME>_URL  a redis or amqp transport with observe, or a doctrine
                           transport with observe.secretRef; <NAME> is its name
                           in upper case, with _ for all but letters and digits
@@ -35,6 +35,11 @@ replace it with _SENTINEL_USERNAME and _SENTINEL_PASSWORD.`
 // addManifestFlags adds the flags shared by commands that read manifests.
 func addManifestFlags(command *cobra.Command, files *[]string, output *string) {
 	command.Flags().StringArrayVarP(files, "filename", "f", nil, "a manifest, or - for standard input; may be repeated")
+	addFormatFlag(command, output)
+}
+
+// addFormatFlag adds -o with the formats text and json.
+func addFormatFlag(command *cobra.Command, output *string) {
 	command.Flags().StringVarP(output, "output", "o", outputText, "output format: text or json")
 	command.PreRunE = func(*cobra.Command, []string) error {
 		if *output != outputText && *output != outputJSON {
@@ -72,25 +77,39 @@ func readManifest(files []string) (*v1alpha1.MessagingInbox, error) {
 	return inboxes[0], nil
 }
 
-// noResource rejects a resource name and points to clusterCommand, the plugin's equivalent, if there is one.
+// noResource rejects all arguments. For a resource name, it points to clusterCommand, the plugin's
+// equivalent, if there is one.
 func noResource(clusterCommand string) cobra.PositionalArgs {
 	return func(command *cobra.Command, arguments []string) error {
-		if len(arguments) == 0 {
+		switch {
+		case len(arguments) == 0:
 			return nil
-		}
-		if strings.Contains(arguments[0], "://") {
+		case strings.Contains(arguments[0], "://"):
 			return fmt.Errorf("%s takes no URL as an argument: set the environment variable %s to it",
 				command.CommandPath(), databaseURLVariable)
-		}
-		if extension := filepath.Ext(arguments[0]); clusterCommand == "" || extension == ".yaml" || extension == ".yml" {
+		case clusterCommand == "" || isFile(arguments[0]):
 			return fmt.Errorf("%s takes no arguments; name the manifest with -f", command.CommandPath())
 		}
-		return usePluginError(command, fmt.Sprintf(clusterCommand, arguments[0]))
+		return fmt.Errorf("%s reads a manifest, which -f names; for a resource in a cluster, run: %s %s",
+			command.CommandPath(), pluginName, fmt.Sprintf(clusterCommand, arguments[0]))
 	}
 }
 
-func usePluginError(command *cobra.Command, clusterCommand string) error {
-	return fmt.Errorf("%[1]s connects directly to %[2]s; for a resource in a cluster, "+
-		"run: kubectl inbox %[3]s (or inbox kubectl %[3]s)",
-		command.CommandPath(), databaseURLVariable, clusterCommand)
+// onlyFurtherManifests is like noResource, but accepts arguments together with -f, because a shell
+// expands -f *.yaml to -f a.yaml b.yaml.
+func onlyFurtherManifests(clusterCommand string) cobra.PositionalArgs {
+	return func(command *cobra.Command, arguments []string) error {
+		if command.Flags().Changed("filename") {
+			return nil
+		}
+		return noResource(clusterCommand)(command, arguments)
+	}
+}
+
+// isFile reports whether an argument looks like a file name rather than a resource name.
+func isFile(argument string) bool {
+	name := inboxName(argument)
+	extension := filepath.Ext(name)
+	hasFileExtension := extension == ".yaml" || extension == ".yml" || extension == ".json"
+	return hasFileExtension || strings.Contains(name, "/") || name == "-"
 }

@@ -35,6 +35,7 @@ func (o *output) formats() []string {
 func (o *output) addFlags(command *cobra.Command) {
 	command.Flags().BoolVar(&o.managedFields, "show-managed-fields", false,
 		"If true, keep the managedFields when printing objects in JSON or YAML format.")
+	command.Flag("show-managed-fields").Hidden = true
 	command.Flags().StringVarP(&o.format, "output", "o", "",
 		"output format: "+strings.Join(o.formats(), ", ")+" (default: text)")
 	complete(command, "output", oneOf(o.formats()...))

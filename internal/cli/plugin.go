@@ -5,11 +5,11 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-
-	"github.com/messaginginbox/operator/internal/version"
 )
 
 const (
+	// pluginName is the plugin as users type it.
+	pluginName = "kubectl inbox"
 	// pluginBinary is the file name under which kubectl finds the plugin.
 	pluginBinary = "kubectl-inbox"
 	// completionBinary is the binary that kubectl runs to complete the plugin's arguments.
@@ -26,11 +26,11 @@ func NewCommand(arguments []string) *cobra.Command {
 	}
 	switch binary {
 	case pluginBinary:
-		plugin := newPluginCommand()
+		plugin := NewPluginCommand()
 		plugin.SetArgs(arguments)
 		return plugin
 	case completionBinary:
-		plugin := newPluginCommand()
+		plugin := NewPluginCommand()
 		plugin.SetArgs(append([]string{cobra.ShellCompRequestCmd}, arguments...))
 		return plugin
 	default:
@@ -40,44 +40,36 @@ func NewCommand(arguments []string) *cobra.Command {
 	}
 }
 
-// newPluginCommand returns the root command of "kubectl inbox".
-func newPluginCommand() *cobra.Command {
-	plugin := newClusterCommands(&cobra.Command{
-		Use:           pluginBinary,
-		Annotations:   map[string]string{cobra.CommandDisplayNameAnnotation: "kubectl inbox"},
-		Version:       version.String(),
-		SilenceUsage:  true,
-		SilenceErrors: true,
-	})
-	// kubectl completes its plugins through completionBinary.
-	plugin.CompletionOptions.DisableDefaultCmd = true
-	plugin.SetFlagErrorFunc(flagError)
-	plugin.SetHelpFunc(printHelp)
-	plugin.AddCommand(newVersionCommand())
+// NewPluginCommand returns the root command of "kubectl inbox".
+func NewPluginCommand() *cobra.Command {
+	plugin := newPluginWithOwnCommands()
+	pointTo(plugin, newRootWithOwnCommands(), "If you have only the plugin, link this binary as "+rootName+" on your PATH")
 	return plugin
 }
 
-// newKubectlCommand returns "inbox kubectl". The plugin's commands need their own parent, because
-// "inbox prune" connects directly to a database.
-func newKubectlCommand() *cobra.Command {
-	return newClusterCommands(&cobra.Command{Use: "kubectl"})
-}
+func newPluginWithOwnCommands() *cobra.Command {
+	plugin := newProgram(&cobra.Command{
+		Use:         pluginBinary,
+		Annotations: map[string]string{cobra.CommandDisplayNameAnnotation: pluginName},
+		Short:       "Manage the MessagingInbox resources in a cluster",
+		Long: `Inspects and manages the MessagingInbox resources in a cluster. For manifest files and for direct
+access to the database, use "` + rootName + `".
 
-func newClusterCommands(parent *cobra.Command) *cobra.Command {
-	parent.Short = "Manage the MessagingInbox resources in a cluster"
-	parent.Long = `Inspects and manages the MessagingInbox resources in a cluster, using kubectl's connection flags.
-Run these commands as "inbox kubectl", or put the binary on the PATH as kubectl-inbox and run
-"kubectl inbox".
-
-The status, window, suspend and resume commands are also available directly under "inbox".
-"inbox prune" is a different command that connects directly to a database.`
-	parent.AddCommand(
+Besides -n, --context and --kubeconfig, the commands accept kubectl's other connection flags, such as
+--as and --server.`,
+		Example: `  kubectl inbox status -A
+  kubectl inbox status orders -n shop
+  kubectl inbox prune orders -n shop --dry-run`,
+	})
+	// kubectl completes its plugins through completionBinary.
+	plugin.CompletionOptions.DisableDefaultCmd = true
+	plugin.AddCommand(
 		newStatusCommand(),
-		newWindowCommand(),
+		newClusterWindowCommand(),
 		newPruneNowCommand(),
 		newAcknowledgeCommand(),
 		newSuspendCommand(),
 		newResumeCommand(),
 	)
-	return parent
+	return plugin
 }

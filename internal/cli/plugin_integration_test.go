@@ -225,3 +225,11 @@ func TestWindowAndCompletion_ReadCluster(t *testing.T) {
 	}
 	runPlugin(t, "__complete", "suspend", "-n", namespace, "").must(t, exitDone, "newsletter\norders\n:4\n")
 }
+
+func TestPlugin_PrintsEmptyListsInJSON(t *testing.T) {
+	t.Parallel()
+	namespace := newNamespace(t)
+	runPlugin(t, "window", "-n", namespace, "-o", "json").must(t, exitDone, `"inboxes": []`)
+	runPlugin(t, "status", "-n", namespace, "-o", "json").must(t, exitDone, `"items": []`)
+	runPlugin(t, "window", "-n", namespace).must(t, exitDone, "No MessagingInbox found in namespace ")
+}

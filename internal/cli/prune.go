@@ -29,7 +29,7 @@ func newPruneCommand() *cobra.Command {
 	p := &pruneFlags{}
 	command := &cobra.Command{
 		Use:   "prune -f FILE",
-		Short: "Renew and prune the records of a manifest, without the operator",
+		Short: "Renew the records of waiting messages, and delete expired ones",
 		Long: `Validates the manifest as "inbox check" does, renews the records of messages that wait in a
 failure queue or an outbox, and deletes expired records in short transactions. The retention,
 the transports and the limits come from the manifest.
@@ -38,12 +38,8 @@ If queues are scanned, run the command at least daily. The first run can put del
 the output says until when. A run that comes too late to stay ahead of Symfony's garbage
 collection still renews and deletes, but fails.
 
-The command writes a retention lease under the manifest's namespace and name, so each manifest
-of a table needs its own name. If manifests with one name and different queues take turns,
-the runs only renew, and fail.
-
-This command does not read the status of a resource. For a table that the operator manages,
-use "kubectl inbox prune NAME --now".
+Each manifest of a table needs its own name, which identifies its retention lease. For a table
+that the operator manages, use "kubectl inbox prune NAME --now", which also reads the status.
 
 ` + environmentHelp + `
 
@@ -53,16 +49,10 @@ read, and the records that were due are renewed, so a monitor can rely on this c
 4: deletion is refused; records are still renewed if possible. 1: an error, an incomplete scan,
 a missed renewal deadline, or a resource that would not be Ready.`,
 		Example: `  inbox prune -f inbox.yaml --dry-run
-  INBOX_QUEUE_FAILED_URL=redis://redis/failed inbox prune -f inbox.yaml -o json`,
+  INBOX_QUEUE_FAILED_URL=redis://redis/failed inbox prune -f inbox.yaml`,
 		Args: noResource("prune %s --now"),
 		RunE: func(command *cobra.Command, _ []string) error { return p.run(command) },
 	}
-	command.SetFlagErrorFunc(func(command *cobra.Command, err error) error {
-		if strings.Contains(err.Error(), "--now") { // the plugin's flag
-			return fmt.Errorf("%w: %w", err, usePluginError(command, "prune NAME --now"))
-		}
-		return flagError(command, err)
-	})
 	addSingleManifestFlags(command, &p.files, &p.output)
 	addLeaseFlag(command, &p.leaseID)
 	command.Flags().BoolVar(&p.dryRun, "dry-run", false,

@@ -48,7 +48,7 @@ func newRunRequest(command *cobra.Command) *runRequest {
 func newPruneNowCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "prune NAME (--now | --dry-run)",
-		Short: "Prune a resource's table now, with the safety checks of a scheduled run",
+		Short: "Ask the operator for a pruning run now",
 		Long: `Asks the operator for a pruning run and prints its result. The operator refuses the request
 whenever it would not delete records on schedule. A dry run also works while
 spec.pruning.suspend is true.

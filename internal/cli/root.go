@@ -2,47 +2,100 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/messaginginbox/operator/internal/version"
 )
 
+// rootName is the name of the CLI, as opposed to the plugin.
+const rootName = "inbox"
+
 // NewRootCommand returns the inbox command with all its subcommands.
 func NewRootCommand() *cobra.Command {
-	root := &cobra.Command{
-		Use:   "inbox",
-		Short: "Check and maintain a Symfony Messenger inbox",
-		Long: `Message brokers deliver at least once. An inbox records each handled message in the handler's
-transaction, so a redelivered message is skipped for as long as its record exists.
+	root := newRootWithOwnCommands()
+	pointTo(root, newPluginWithOwnCommands(), "If kubectl lacks the plugin, link this binary as "+pluginBinary+" on your PATH")
+	return root
+}
 
-The inbox command computes how long messages can be redelivered, checks the retention against
-that window, migrates the table, renews the records of waiting messages and prunes expired records.`,
-		Version:       version.String(),
-		SilenceUsage:  true,
-		SilenceErrors: true,
-	}
+func newRootWithOwnCommands() *cobra.Command {
+	root := newProgram(&cobra.Command{
+		Use:   rootName,
+		Short: "Check and maintain a Symfony Messenger inbox",
+		Long:  `Checks and maintains a Symfony Messenger inbox. For a cluster: "` + pluginName + `".`,
+		Example: `  inbox import > inbox.yaml
+  INBOX_DATABASE_URL=postgresql://... inbox audit
+  INBOX_DATABASE_URL=postgresql://... inbox prune -f inbox.yaml`,
+	})
+	addGroup(root, "Describe the application", newImportCommand(), newLintCommand(), newWindowCommand())
+	addGroup(root, "Inspect the database", newAuditCommand(), newCheckCommand(), newDrillCommand(), newGrantsCommand())
+	addGroup(root, "Run without the operator", newMigrateCommand(), newPruneCommand(), newReleaseLeaseCommand())
+	return root
+}
+
+// newProgram adds the settings and commands that the CLI and the plugin share.
+func newProgram(root *cobra.Command) *cobra.Command {
+	root.Version = version.String()
+	root.SilenceUsage = true
+	root.SilenceErrors = true
 	root.SetFlagErrorFunc(flagError)
 	root.SetHelpFunc(printHelp)
-	root.AddCommand(
-		newPruneCommand(),
-		newMigrateCommand(),
-		newReleaseLeaseCommand(),
-		newDrillCommand(),
-		newAuditCommand(),
-		newCheckCommand(),
-		newWindowCommand(),
-		newStatusCommand(),
-		newSuspendCommand(),
-		newResumeCommand(),
-		newKubectlCommand(),
-		newVersionCommand(),
-		newImportCommand(),
-		newLintCommand(),
-		newGrantsCommand(),
-	)
+	root.AddCommand(newVersionCommand())
 	return root
+}
+
+func addGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
+	root.AddGroup(&cobra.Group{ID: title, Title: title})
+	for _, command := range commands {
+		command.GroupID = title
+	}
+	root.AddCommand(commands...)
+}
+
+// pointTo makes root name the other program when it gets one of that program's commands or flags.
+// installation says how to get the other program.
+func pointTo(root, other *cobra.Command, installation string) {
+	own := map[string]*cobra.Command{}
+	for _, command := range root.Commands() {
+		own[command.Name()] = command
+	}
+	for _, foreign := range other.Commands() {
+		if namesake, exists := own[foreign.Name()]; exists {
+			namesake.SetFlagErrorFunc(foreignFlagError(foreign))
+			continue
+		}
+		advice := fmt.Sprintf("%q is not a command of %q; run %q. %s",
+			foreign.Name(), root.CommandPath(), foreign.CommandPath(), installation)
+		root.AddCommand(&cobra.Command{
+			Use:                foreign.Name(),
+			Short:              advice,
+			Hidden:             true,
+			DisableFlagParsing: true,
+			RunE:               func(*cobra.Command, []string) error { return errors.New(advice) },
+		})
+	}
+}
+
+// foreignFlagError is like flagError, but names foreign if the unknown flag belongs to that command.
+func foreignFlagError(foreign *cobra.Command) func(*cobra.Command, error) error {
+	return func(command *cobra.Command, err error) error {
+		var unknown *pflag.NotExistError
+		if errors.As(err, &unknown) && hasFlag(foreign, unknown.GetSpecifiedName()) {
+			return fmt.Errorf("%w; it is a flag of %q", err, foreign.CommandPath())
+		}
+		return flagError(command, err)
+	}
+}
+
+// hasFlag accepts the long and the short name of a flag.
+func hasFlag(command *cobra.Command, name string) bool {
+	if len(name) == 1 {
+		return command.Flags().ShorthandLookup(name) != nil
+	}
+	return command.Flags().Lookup(name) != nil
 }
 
 // flagError adds a next step to a flag parsing error.

@@ -1,11 +1,9 @@
 package cli
 
 import (
-	"errors"
+	"context"
 	"fmt"
 	"io"
-	"path/filepath"
-	"strings"
 	"text/tabwriter"
 	"time"
 
@@ -19,74 +17,90 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// windowCommand holds the options of the window command.
-type windowCommand struct {
-	*cluster
-	files  []string
-	output string
-}
+const windowHelp = `Prints each transport's redelivery window and the required retention. Every term is listed with
+its value and origin (default, declared, dsn or observed). -o json prints one object, whose field
+inboxes has an entry for each resource.
+
+`
 
 func newWindowCommand() *cobra.Command {
-	w := &windowCommand{cluster: newCluster()}
+	var (
+		files  []string
+		format string
+	)
 	command := &cobra.Command{
-		Use:   "window (-f FILE... | [NAME])",
+		Use:   "window -f FILE...",
 		Short: "Print each transport's redelivery window and its terms",
-		Long: `Prints each transport's redelivery window and the required retention. Every term is listed with
-its value and origin (default, declared, dsn or observed). -o json prints one object per resource.
-
-With -f, the command reads manifests and needs no cluster. Otherwise it reads the named resource,
-or all resources in the namespace, from the current kubectl context and includes the values that
-the operator has observed.`,
-		Example: `  inbox window -f inbox.yaml
-  kubectl inbox window orders -n shop`,
-		ValidArgsFunction: w.completeName,
+		Long: windowHelp + `The command reads only the manifests. "kubectl inbox window" also includes the values that the
+operator has observed.`,
+		Example: "  inbox window -f inbox.yaml",
+		Args:    onlyFurtherManifests("window %s"),
 		RunE: func(command *cobra.Command, arguments []string) error {
-			inboxes, err := w.read(command, arguments)
+			inboxes, err := readManifests(append(files, arguments...))
 			if err != nil {
 				return err
 			}
-			for i, inbox := range inboxes {
-				if i > 0 && w.output != outputJSON {
-					_, _ = fmt.Fprintln(command.OutOrStdout()) // The next write reports errors.
-				}
-				if err := printWindow(command.OutOrStdout(), w.output, inbox); err != nil {
-					return err
-				}
-			}
-			return nil
+			return printWindows(command.OutOrStdout(), format, inboxes)
 		},
 	}
-	addManifestFlags(command, &w.files, &w.output)
+	addManifestFlags(command, &files, &format)
+	return command
+}
+
+// clusterWindowCommand holds the options of kubectl inbox window.
+type clusterWindowCommand struct {
+	*cluster
+	format string
+}
+
+func newClusterWindowCommand() *cobra.Command {
+	w := &clusterWindowCommand{cluster: newCluster()}
+	command := &cobra.Command{
+		Use:   "window [NAME]",
+		Short: "Print each transport's redelivery window and its terms",
+		Long: windowHelp + `The command reads the named resource, or all resources in the namespace, and includes the values
+that the operator has observed. For a manifest, use "inbox window -f FILE".`,
+		Example:           "  kubectl inbox window orders -n shop",
+		Args:              cobra.MaximumNArgs(1),
+		ValidArgsFunction: w.completeName,
+		RunE:              w.run,
+	}
+	addFormatFlag(command, &w.format)
 	w.addFlags(command)
 	w.addAllNamespacesFlag(command)
 	return command
 }
 
-// read returns the resources from the files or, without -f, from the cluster.
-func (w *windowCommand) read(command *cobra.Command, arguments []string) ([]*v1alpha1.MessagingInbox, error) {
+func (w *clusterWindowCommand) run(command *cobra.Command, arguments []string) error {
+	isNamed := len(arguments) == 1
 	switch {
-	case len(w.files) > 0:
-		return readManifests(append(w.files, arguments...)) // A shell expands -f *.yaml to -f a.yaml b.yaml.
-	case len(arguments) > 1:
-		return nil, errors.New("name one MessagingInbox, or manifests with -f FILE")
-	case len(arguments) == 1 && w.allNamespaces:
-		return nil, errNamedAcrossNamespaces
-	case len(arguments) == 1 && isFile(inboxName(arguments[0])):
-		return nil, fmt.Errorf("%[1]s is a file: to read it, use -f %[1]s", arguments[0])
+	case isNamed && w.allNamespaces:
+		return errNamedAcrossNamespaces
+	case isNamed && isFile(arguments[0]):
+		return fmt.Errorf("%[1]s is a file; run: inbox window -f %[1]s", arguments[0])
 	}
 	connected, err := w.connect()
 	if err != nil {
-		return nil, err
+		return err
 	}
+	inboxes, err := w.read(command.Context(), connected, arguments)
+	if err != nil {
+		return err
+	}
+	if len(inboxes) == 0 && w.format == outputText {
+		return printLine(command.ErrOrStderr(), "%s", noneFound(connected, w.allNamespaces))
+	}
+	return printWindows(command.OutOrStdout(), w.format, inboxes)
+}
+
+// read returns the named resource or, without a name, all resources.
+func (w *clusterWindowCommand) read(ctx context.Context, connected *connection, arguments []string) ([]*v1alpha1.MessagingInbox, error) {
 	if len(arguments) == 1 {
-		return connected.onlyInbox(command.Context(), inboxName(arguments[0]))
+		return connected.onlyInbox(ctx, inboxName(arguments[0]))
 	}
-	list, err := connected.inboxes(command.Context(), w.allNamespaces)
+	list, err := connected.inboxes(ctx, w.allNamespaces)
 	if err != nil {
 		return nil, err
-	}
-	if len(list.Items) == 0 {
-		return nil, errors.New(noneFound(connected, w.allNamespaces))
 	}
 	inboxes := make([]*v1alpha1.MessagingInbox, 0, len(list.Items))
 	for i := range list.Items {
@@ -95,20 +109,31 @@ func (w *windowCommand) read(command *cobra.Command, arguments []string) ([]*v1a
 	return inboxes, nil
 }
 
-// isFile reports whether an argument looks like a file name rather than a resource name.
-func isFile(argument string) bool {
-	extension := filepath.Ext(argument)
-	hasFileExtension := extension == ".yaml" || extension == ".yml" || extension == ".json"
-	return hasFileExtension || strings.Contains(argument, "/") || argument == "-"
+func printWindows(out io.Writer, format string, inboxes []*v1alpha1.MessagingInbox) error {
+	if format == outputJSON {
+		documents := []windowJSON{}
+		for _, inbox := range inboxes {
+			requirement, safe := evaluateWindows(inbox)
+			documents = append(documents, windowDocument(inbox, requirement, safe.Status == metav1.ConditionTrue))
+		}
+		return printJSON(out, map[string][]windowJSON{"inboxes": documents})
+	}
+	for i, inbox := range inboxes {
+		if i > 0 {
+			_, _ = fmt.Fprintln(out) // The next write reports errors.
+		}
+		requirement, safe := evaluateWindows(inbox)
+		if err := printWindowTable(out, inbox, requirement, safe); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
-func printWindow(out io.Writer, format string, inbox *v1alpha1.MessagingInbox) error {
+// evaluateWindows returns the windows of a resource and its RetentionSafe condition.
+func evaluateWindows(inbox *v1alpha1.MessagingInbox) (redelivery.Requirement, metav1.Condition) {
 	requirement, _ := policy.ObservedRequirement(&inbox.Spec, policy.LastSeen(policy.Load(inbox), time.Now()))
-	safe := retentionSafe(inbox, requirement)
-	if format == outputJSON {
-		return printJSON(out, windowDocument(inbox, requirement, safe.Status == metav1.ConditionTrue))
-	}
-	return printWindowTable(out, inbox, requirement, safe)
+	return requirement, retentionSafe(inbox, requirement)
 }
 
 // retentionSafe returns the RetentionSafe condition from the status if it is up to date, and
@@ -122,7 +147,7 @@ func retentionSafe(inbox *v1alpha1.MessagingInbox, requirement redelivery.Requir
 	return policy.RetentionSafe(&inbox.Spec, requirement)
 }
 
-// windowJSON is the documented shape of "inbox window -o json". A duration that is
+// windowJSON is one resource in the output of "inbox window -o json". A duration that is
 // unbounded is null.
 type windowJSON struct {
 	Name              string          `json:"name"`

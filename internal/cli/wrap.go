@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"os"
@@ -9,11 +8,8 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"github.com/spf13/cobra"
 	"golang.org/x/term"
 )
-
-const helpWidth = 80
 
 // terminalWidth returns 0 unless out is a terminal. Files and pipes keep one line per fact, for grep.
 func terminalWidth(out io.Writer) int {
@@ -36,6 +32,9 @@ func wrap(text string, width int, suffix string) string {
 	var lines []string
 	for line := range strings.SplitSeq(text, "\n") {
 		indent := len(margin.FindString(line))
+		if indent > width/2 { // The second column would be too narrow for its words.
+			line, indent = unalign(line, indent)
+		}
 		for len(line) > width {
 			end := strings.LastIndexByte(line[:max(width-len(suffix)+1, 0)], ' ')
 			if end <= indent { // The word is longer than the line, so break after it.
@@ -43,12 +42,20 @@ func wrap(text string, width int, suffix string) string {
 					break
 				}
 			}
-			lines = append(lines, line[:end]+suffix)
+			lines = append(lines, strings.TrimRight(line[:end], " ")+suffix)
 			line = strings.Repeat(" ", indent) + strings.TrimLeft(line[end:], " ")
 		}
 		lines = append(lines, line)
 	}
 	return strings.Join(lines, "\n")
+}
+
+// unalign moves the text at column next to the first column. It returns the new line, and the
+// indentation of its continuation lines.
+func unalign(line string, column int) (unaligned string, indent int) {
+	const hangingIndent = 8
+	first := strings.TrimRight(line[:column], " ")
+	return first + "  " + line[column:], min(column, hangingIndent)
 }
 
 // unwrap joins the lines of each paragraph, and of each entry in a list with two columns.
@@ -70,13 +77,6 @@ func unwrap(text string) string {
 		previous = line
 	}
 	return strings.Join(lines, "\n")
-}
-
-// printHelp is cobra's default help, wrapped. Examples remain valid shell commands.
-func printHelp(command *cobra.Command, _ []string) {
-	command.Example = wrap(command.Example, helpWidth, ` \`)
-	text := unwrap(strings.TrimSpace(cmp.Or(command.Long, command.Short))) + "\n\n" + command.UsageString()
-	_, _ = fmt.Fprint(command.OutOrStdout(), wrap(text, helpWidth, "")) // A help function cannot fail.
 }
 
 // formatTable aligns rows, of which the first is the header. If width is not 0, the columns after the

@@ -28,14 +28,8 @@ func TestWrap_KeepsWordsAndColumns(t *testing.T) {
 	must.Equal(t, wrap("  inbox audit --list", 15, ` \`), "  inbox audit \\\n  --list")
 }
 
-func TestHelp_FitsEightyColumns(t *testing.T) {
-	for _, command := range NewRootCommand().Commands() {
-		var out strings.Builder
-		command.SetOut(&out)
-		must.Succeed(t, command.Help())
-		must.Contain(t, out.String(), "Usage:")
-		mustFit(t, out.String())
-	}
+func TestWrap_UnalignsWideColumn(t *testing.T) {
+	must.Equal(t, wrap("  --a-long-flag      one two three four", 24, ""), "  --a-long-flag  one two\n        three four")
 }
 
 func TestReports_FitEightyColumns(t *testing.T) {

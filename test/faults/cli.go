@@ -70,15 +70,21 @@ func (p *inboxCLI) required(ctx context.Context, manifest string) (time.Duration
 		return 0, err
 	}
 	var result struct {
-		RequiredSeconds *float64 `json:"requiredSeconds"`
+		Inboxes []struct {
+			RequiredSeconds *float64 `json:"requiredSeconds"`
+		}
 	}
 	if err := json.Unmarshal(output, &result); err != nil {
 		return 0, fmt.Errorf("inbox window printed %s: %w", output, err)
 	}
-	if result.RequiredSeconds == nil {
+	if len(result.Inboxes) != 1 {
+		return 0, fmt.Errorf("inbox window reports %d resources, want 1: %s", len(result.Inboxes), output)
+	}
+	seconds := result.Inboxes[0].RequiredSeconds
+	if seconds == nil {
 		return 0, fmt.Errorf("inbox window reports an unbounded window: %s", output)
 	}
-	return time.Duration(math.Ceil(*result.RequiredSeconds)) * time.Second, nil
+	return time.Duration(math.Ceil(*seconds)) * time.Second, nil
 }
 
 // retentionSafe runs "inbox check" and returns RetentionSafe as "Status/Reason", and the exit code.

@@ -101,8 +101,8 @@ type Report struct {
 	Bytes            int64     `json:"bytes"`
 	EstimatedRecords int64     `json:"estimatedRecords"`
 	// Transports and Queues are sorted by age, oldest first.
-	Transports []Transport       `json:"transports,omitempty"`
-	Queues     []queuescan.Queue `json:"queues,omitempty"`
+	Transports []Transport       `json:"transports"`
+	Queues     []queuescan.Queue `json:"queues"`
 	// SkippedTables have the columns of a queue, but were not read because Symfony cannot insert into them.
 	SkippedTables []string `json:"skippedTables,omitempty"`
 	// MissingTables are those of Options.Named that do not exist.

@@ -50,7 +50,7 @@ type Report struct {
 	// Message is a human-readable summary.
 	Message string `json:"message"`
 	// Checks lists the checks in execution order.
-	Checks []Check `json:"checks,omitempty"`
+	Checks []Check `json:"checks"`
 	// LeftoversRemoved is the number of records that an earlier, killed drill had left.
 	LeftoversRemoved int64 `json:"leftoversRemoved,omitempty"`
 	// DurationSeconds of the drill.

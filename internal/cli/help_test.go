@@ -1,0 +1,84 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+
+	"github.com/messaginginbox/operator/internal/operator"
+	"github.com/messaginginbox/operator/test/support/must"
+)
+
+// help returns the output of "help" in the image's binary, which has the most commands.
+func help(t *testing.T, binary string, path ...string) string {
+	t.Helper()
+	var out strings.Builder
+	invocation := Invocation{Arguments: append([]string{binary, "help"}, path...), Stdout: &out, Stderr: &out}
+	must.Equal(t, invocation.Run(t.Context(), operator.NewCommand().Commands()...), exitDone, out.String())
+	return out.String()
+}
+
+// visitCommands calls visit for every command of both programs, with the arguments that select it.
+func visitCommands(visit func(binary string, path []string, command *cobra.Command)) {
+	var descend func(binary string, path []string, command *cobra.Command)
+	descend = func(binary string, path []string, command *cobra.Command) {
+		visit(binary, path, command)
+		for _, child := range command.Commands() {
+			descend(binary, append(path[:len(path):len(path)], child.Name()), child)
+		}
+	}
+	root := NewRootCommand()
+	root.AddCommand(operator.NewCommand().Commands()...)
+	root.InitDefaultCompletionCmd()
+	descend(rootName, nil, root)
+	descend(pluginBinary, nil, NewPluginCommand())
+}
+
+func TestHelp_FitsFiftyLinesOfEightyColumns(t *testing.T) {
+	visitCommands(func(binary string, path []string, command *cobra.Command) {
+		text := help(t, binary, path...)
+		if lines := strings.Count(text, "\n"); lines > 50 {
+			t.Errorf("the help of %s has %d lines:\n%s", command.CommandPath(), lines, text)
+		}
+		mustFit(t, text)
+	})
+}
+
+func TestHelp_ListsCommandsOnOneScreen(t *testing.T) {
+	for _, binary := range []string{rootName, pluginBinary} {
+		text := help(t, binary)
+		must.Equal(t, strings.Count(text, "\n") <= 24, true, text)
+	}
+	must.Contain(t, help(t, rootName), "\nDescribe the application:\n  import  ", "\nInspect the database:\n  audit  ",
+		"\nRun without the operator:\n  migrate  ", "\n  release-lease  Remove", "\nExamples:\n", "manager, version.")
+}
+
+func TestHelp_FitsNarrowTerminals(t *testing.T) {
+	visitCommands(func(_ string, _ []string, command *cobra.Command) {
+		command.Example = "" // Examples keep their width.
+		for width := 40; width <= helpWidth; width++ {
+			for line := range strings.SplitSeq(helpText(command, width), "\n") {
+				isOneLongWord := len(strings.Fields(line)) == 1 && len(strings.TrimSpace(line)) > width/2
+				if len(line) > width && !isOneLongWord {
+					t.Errorf("a line of %s exceeds %d columns: %q", command.CommandPath(), width, line)
+				}
+			}
+		}
+	})
+}
+
+func TestHelp_IndentsWrappedDescriptionOfLongestCommand(t *testing.T) {
+	must.Contain(t, helpText(NewRootCommand(), 45), "\n  release-lease  Remove an abandoned lease,\n                 or lower")
+	must.Contain(t, helpText(NewPluginCommand(), 45), "\n  acknowledge  End a warning early, or\n               release")
+}
+
+func TestHelp_ShowsOnlyCommonKubectlFlags(t *testing.T) {
+	for _, name := range []string{"acknowledge", "prune", "resume", "status", "suspend", "window"} {
+		text := help(t, pluginBinary, name)
+		must.Contain(t, text, "-n, --namespace", "--context", "--kubeconfig")
+		for _, hidden := range []string{"--as", "--server", "--token", "--show-managed-fields"} {
+			must.Equal(t, strings.Contains(text, hidden), false, name, hidden)
+		}
+	}
+}
