@@ -15,12 +15,6 @@ import (
 	"github.com/messaginginbox/operator/internal/run/runner"
 )
 
-// Exit codes of a drill.
-const (
-	exitNotTried = runner.ExitTimeLimit // the drill could not finish
-	exitBroken   = runner.ExitRefused   // the drill found the contract broken
-)
-
 // symfonyTable is the inbox table with Symfony's default names.
 var symfonyTable = dbschema.Contract{
 	Table: "messenger_inbox",
@@ -52,8 +46,9 @@ certificates. To test the handlers' connections too, set ` + runconfig.HandlerUR
 ` + runconfig.HandlerURLPrefix + `1 and so on. Every role needs SELECT, INSERT and DELETE on the table.
 A connection pooler must allow three server connections.
 
-Exit code 0: the drill passed. 4: a guarantee is broken. 3: the drill could not run because of a
-lock, another drill, a missing privilege or an unreachable database. 1: an error.`,
+Exit code 0: the drill passed. 1: a guarantee is broken (Broken), an error ended the drill (Failed),
+or it could not run (NotTried) because of a lock, another drill, a missing privilege or an
+unreachable database.`,
 		Example: `  inbox drill
   INBOX_HANDLER_URL_0=postgresql://... inbox drill -f inbox.yaml -o json`,
 		Args: noResource(""),
@@ -76,13 +71,12 @@ func (d *drillFlags) run(command *cobra.Command) error {
 	defer stop()
 	report := drillTable(ctx, table, environment(command))
 	if d.output == outputJSON {
+		report.Checks = orEmpty(report.Checks)
 		return errors.Join(runner.Publish(command.OutOrStdout(), "", report), drillError(report))
 	}
 	err := drillError(report)
 	if err != nil { // The table already shows the message.
-		err = &runner.ExitError{
-			Code: runner.ExitCode(err), Err: fmt.Errorf("the drill ended: %s (%s)", report.Result, report.Reason),
-		}
+		err = fmt.Errorf("the drill ended: %s (%s)", report.Result, report.Reason)
 	}
 	return errors.Join(printDrill(command.OutOrStdout(), report, terminalWidth(command.OutOrStdout())), err)
 }
@@ -106,15 +100,13 @@ func drillTable(ctx context.Context, table dbschema.Contract, env runconfig.Env)
 	return drill.Run(ctx, options)
 }
 
-// drillError maps the outcome of a drill to an error with an exit code.
+// drillError returns an error unless the drill passed.
 func drillError(report drill.Report) error {
 	switch report.Result {
 	case drill.ResultProven:
 		return nil
 	case drill.ResultBroken:
-		return &runner.ExitError{Code: exitBroken, Err: errors.New("the contract is broken: " + report.Message)}
-	case drill.ResultNotTried:
-		return &runner.ExitError{Code: exitNotTried, Err: errors.New(report.Message)}
+		return errors.New("the contract is broken: " + report.Message)
 	default:
 		return errors.New(report.Message)
 	}

@@ -52,14 +52,14 @@ func TestDrill_ExitCodesAndReports(t *testing.T) {
 		},
 		"broken": {
 			newDatabase(t, symfony.InboxTable,
-				`CREATE RULE swallow AS ON INSERT TO messenger_inbox DO INSTEAD NOTHING`), nil, 4, drill.ReasonInsertSwallowed,
+				`CREATE RULE swallow AS ON INSERT TO messenger_inbox DO INSTEAD NOTHING`), nil, 1, drill.ReasonInsertSwallowed,
 		},
-		"no table":                    {newDatabase(t), nil, 4, "TableMissing"},
-		"handler in another database": {good, []string{newDatabase(t, symfony.InboxTable)}, 4, "DatabaseMismatch"},
-		"unreachable server":          {"postgresql://app:hunter2@127.0.0.1:1/app", nil, 3, "Unreachable"},
-		"no URL":                      {"", nil, 3, "InvalidURL"},
-		"invalid handler URL":         {good, []string{"postgresql://app:hunter2@[/app"}, 3, "InvalidURL"},
-		"MySQL URL":                   {"mysql://app:hunter2@db/app", nil, 3, "UnsupportedDatabase"},
+		"no table":                    {newDatabase(t), nil, 1, "TableMissing"},
+		"handler in another database": {good, []string{newDatabase(t, symfony.InboxTable)}, 1, "DatabaseMismatch"},
+		"unreachable server":          {"postgresql://app:hunter2@127.0.0.1:1/app", nil, 1, "Unreachable"},
+		"no URL":                      {"", nil, 1, "InvalidURL"},
+		"invalid handler URL":         {good, []string{"postgresql://app:hunter2@[/app"}, 1, "InvalidURL"},
+		"MySQL URL":                   {"mysql://app:hunter2@db/app", nil, 1, "UnsupportedDatabase"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			out := finish(t, withHandlers(command(test.url, "drill", "-o", "json"), test.handlers...), nil)
@@ -101,7 +101,7 @@ func TestDrill_CleansUpOnSignal(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	if report := drillReport(t, out.stdout); out.code != 3 || report.Reason != drill.ReasonInterrupted {
+	if report := drillReport(t, out.stdout); out.code != 1 || report.Reason != drill.ReasonInterrupted {
 		t.Errorf("exit code %d, %s: %s", out.code, report.Reason, out.stdout)
 	}
 }
