@@ -123,10 +123,10 @@ func (s *installation) verdicts() map[string]audit.Verdict {
 	}
 	result := s.command(s.server, arguments...)
 	must.Equal(s.t, result.exitCode, runner.ExitDone, "the exit code of the audit: "+result.stderr)
-	var entries []audit.Entry
-	must.Succeed(s.t, json.Unmarshal([]byte(result.stdout), &entries))
+	var list struct{ Messages []audit.Entry }
+	must.Succeed(s.t, json.Unmarshal([]byte(result.stdout), &list))
 	verdicts := map[string]audit.Verdict{}
-	for _, entry := range entries {
+	for _, entry := range list.Messages {
 		verdicts[entry.MessageID] = entry.Verdict
 	}
 	return verdicts

@@ -40,7 +40,7 @@ var notHandledExceptions = []string{
 
 const checkApplicationData = "Before you retry it, check in the application's data whether its work was done."
 
-// listPrinter formats failed messages as tables or a JSON array. It keeps them in memory until the
+// listPrinter formats failed messages as tables or as JSON. It keeps them in memory until the
 // scan has ended, because a slow reader such as a pager would keep the queue table locked.
 type listPrinter struct {
 	asJSON   bool
@@ -99,7 +99,7 @@ func (p *listPrinter) printElement(e audit.Entry) error {
 	}
 	separator := ","
 	if p.json.Len() == 0 {
-		separator = "["
+		separator = `{"messages": [`
 	}
 	_, err = fmt.Fprintf(&p.json, "%s\n%s", separator, encoded)
 	return err
@@ -109,9 +109,9 @@ func (p *listPrinter) printElement(e audit.Entry) error {
 func (p *listPrinter) finish(out io.Writer) error {
 	switch {
 	case p.asJSON && len(p.found) == 0:
-		return printLine(out, "[]")
+		return printLine(out, `{"messages": []}`)
 	case p.asJSON:
-		p.json.WriteString("\n]\n")
+		p.json.WriteString("\n]}\n")
 		_, err := p.json.WriteTo(out)
 		return err
 	case len(p.found) == 0:

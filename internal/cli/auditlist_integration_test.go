@@ -25,10 +25,14 @@ import (
 // listedRow matches a whole row of the list.
 var listedRow = regexp.MustCompile(`(?m)^\d+ .* (handled|unknown \(\d\))$`)
 
+type auditListJSON struct {
+	Messages []audit.Entry `json:"messages"`
+}
+
 func auditList(t *testing.T, url string, flags ...string) []audit.Entry {
 	t.Helper()
 	arguments := append([]string{"audit", "--list", "-o", "json"}, flags...)
-	return decode[[]audit.Entry](t, finish(t, command(url, arguments...), nil).must(t, exitDone).stdout)
+	return decode[auditListJSON](t, finish(t, command(url, arguments...), nil).must(t, exitDone).stdout).Messages
 }
 
 func mustHaveVerdicts(t *testing.T, entries []audit.Entry, want ...audit.Verdict) {
@@ -176,7 +180,7 @@ func TestAuditList_UsesManifest(t *testing.T) {
 		"period: 720h, applicationPeriod: 168h":  audit.Unknown,
 		"period: 168h, applicationPeriod: Never": audit.Unknown,
 	} {
-		entries := decode[[]audit.Entry](t, list(retention, broker.URL()).must(t, exitDone).stdout)
+		entries := decode[auditListJSON](t, list(retention, broker.URL()).must(t, exitDone).stdout).Messages
 		mustHaveVerdicts(t, entries, audit.NotHandled, want, audit.Handled, audit.Unknown)
 		must.Equal(t, entries[2].RecordExpires.Hour(), 9, "hour in UTC")
 	}
@@ -255,4 +259,11 @@ func TestAuditList_RefusesOtherIDType(t *testing.T) {
 	t.Parallel()
 	url := newDatabase(t, symfony.InboxTable, "ALTER TABLE messenger_inbox ALTER message_id TYPE uuid USING NULL")
 	finish(t, command(url, "audit", "--list"), nil).must(t, exitFailure, "is uuid, but must be varchar(190) or text")
+}
+
+func TestAudit_PrintsEmptyListsInJSON(t *testing.T) {
+	t.Parallel()
+	url := newDatabase(t, symfony.InboxTable, symfony.InboxIndex)
+	must.Contain(t, finish(t, command(url, "audit", "-o", "json"), nil).stdout, `"transports": []`, `"queues": []`)
+	must.Equal(t, finish(t, command(url, "audit", "--list", "-o", "json"), nil).stdout, `{"messages": []}`+"\n")
 }
