@@ -63,7 +63,8 @@ func (c clusterDriver) start(ctx context.Context, manifest string) (int, error) 
 
 func (c clusterDriver) prune(ctx context.Context, _ string) error {
 	args := []string{"prune", "orders", "--now", "-n", namespace}
-	cmd := exec.CommandContext(ctx, c.binary, append([]string{"kubectl"}, args...)...)
+	cmd := exec.CommandContext(ctx, c.binary, args...)
+	cmd.Args[0] = "kubectl-inbox" // Under this name, the binary is the plugin.
 	cmd.Env = append(os.Environ(), "KUBECONFIG="+c.env.Kubeconfig)
 	output, err := cmd.CombinedOutput()
 	c.indent("$ kubectl inbox " + strings.Join(args, " ") + "\n" + string(output))
