@@ -1,10 +1,5 @@
-# syntax=docker/dockerfile:1
-
-# "make docker-image" passes the local Go version, so that the binary matches that of "make image".
-ARG GO_VERSION=1.26
-
 # Cross-compile on the build platform to avoid emulation.
-FROM --platform=$BUILDPLATFORM golang:$GO_VERSION AS build
+FROM --platform=$BUILDPLATFORM golang:1.26 AS build
 WORKDIR /source
 COPY go.mod go.sum ./
 RUN go mod download

@@ -1,10 +1,13 @@
 SHELL := /bin/bash -o pipefail
 .DEFAULT_GOAL := help
 
+# "make docker-image" needs no Go, so a missing go command is no error while make reads this file.
+go_env = $(shell go env $(1) 2>/dev/null || true)
+
 # Builds, tests and tools use the same flags, so that Go compiles each dependency once.
 # "make lint" runs go vet. In "go test", it would also analyze every dependency.
 export CGO_ENABLED := 0
-export GOFLAGS := $(filter-out -trimpath -vet=off,$(shell go env GOFLAGS)) -trimpath -vet=off
+export GOFLAGS := $(filter-out -trimpath -vet=off,$(call go_env,GOFLAGS)) -trimpath -vet=off
 # With -trimpath, a shared cache would replay the findings of another checkout under its paths.
 export GOLANGCI_LINT_CACHE := $(CURDIR)/bin/lint-cache
 
@@ -246,8 +249,8 @@ build: ## Build the CLI, bin/inbox.
 	@[ -e bin/inbox ] || echo "Compiling bin/inbox. The first build takes a few minutes."
 	@hack/with-progress "Still compiling bin/inbox" $(build) -o bin/inbox ./cmd/inbox
 
-# The operator binary. The Dockerfile uses this target too, so both images contain the same binary.
-ARCHITECTURE = $(shell go env GOARCH)
+# The operator binary. The Dockerfile uses this target too, so both images are built with the same flags.
+ARCHITECTURE = $(call go_env,GOARCH)
 
 bin/image/%/inbox: FORCE
 	GOOS=linux GOARCH=$* $(build) -o $@ .
@@ -296,9 +299,8 @@ image: $(ARCHITECTURES:%=bin/image/%/inbox) ## Write the image IMG for ARCHITECT
 	$(call release,image) $(if $(PUSH),-push) -output $(abspath $(IMAGE_ARCHIVE)) $(ARCHITECTURES)
 
 .PHONY: docker-image
-docker-image: ## Build the image IMG with Docker (or CONTAINER_TOOL), for this machine.
-	$(CONTAINER_TOOL) build --build-arg GO_VERSION=$(patsubst go%,%,$(shell go env GOVERSION)) \
-		--build-arg VERSION=$(VERSION) --build-arg REVISION=$(REVISION) -t $(IMG) .
+docker-image: ## Build the image IMG for this machine with Docker's buildx (or CONTAINER_TOOL). Needs no Go.
+	$(CONTAINER_TOOL) buildx build --load --build-arg VERSION=$(VERSION) --build-arg REVISION=$(REVISION) -t $(IMG) .
 
 GORELEASER ?= $(or $(shell command -v goreleaser),go run github.com/goreleaser/goreleaser/v2@v2.15.1)
 SBOMS = $(ARCHITECTURES:%=dist/sbom-%.cdx.json)

@@ -109,6 +109,19 @@ func TestDockerfile_CopiesEveryPackage(t *testing.T) {
 	}
 }
 
+// Compose users have no Go. Here, echo stands in for Docker.
+func TestDockerImage_BuildsWithoutGo(t *testing.T) {
+	t.Parallel()
+	bin := t.TempDir()
+	for _, tool := range []string{"make", "git"} {
+		must.Succeed(t, os.Symlink(must.Get(exec.LookPath(tool)).Or(t), filepath.Join(bin, tool)))
+	}
+	newShell(t, root).run(t, command{
+		"env -i PATH='" + bin + "' make --silent docker-image CONTAINER_TOOL=echo IMG=cli:local VERSION=v1 REVISION=abc",
+		"buildx build --load --build-arg VERSION=v1 --build-arg REVISION=abc -t cli:local .",
+	})
+}
+
 type match struct{ file, text string }
 
 // resolve interprets the match as a relative link.
