@@ -57,9 +57,8 @@ var untested = []string{
 	"bin/console doctrine:migrations:diff",
 	"bin/console doctrine:migrations:migrate --no-interaction",
 
-	// These need a Docker engine.
+	// This needs a Docker engine. TestDockerImage_BuildsWithoutGo runs the target without one.
 	"make docker-image IMG=messaging-inbox-operator:local",
-	"docker save messaging-inbox-operator:local | ssh server docker load",
 }
 
 func TestMain(m *testing.M) {

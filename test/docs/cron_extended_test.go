@@ -7,13 +7,11 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"os/exec"
 	"path/filepath"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
-
-	"sigs.k8s.io/yaml"
 
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -31,25 +29,17 @@ const (
 func TestCronGuide_RunsAsDocumented(t *testing.T) {
 	t.Parallel()
 	r := newCronReader(t)
-	r.prepareApplication(t)
-	r.follow(t, "6. Set the database URL", "7. Check the database", "8. Run it once")
+	r.follow(t, "1. Install the CLI", "2. Enable Symfony's inbox", "3. Write the manifest", "4. Lint before you deploy")
+	r.deploy(t)
+	r.follow(t, "6. Set the database URL", "7. Run it once")
 	r.requirePrivateURL(t)
 	must.Equal(t, r.hold(t).Round(time.Minute), 2*time.Minute, "first hold")
 
-	trial := r.blocks(t, "9. See a record renewed")
-	must.Equal(t, len(trial), 4, "blocks of the trial")
-	r.do(t, trial[0])
-	r.do(t, trial[1])
-	renewedAt := pgtest.ValueAt[time.Time](t, r.database, trial[2].text)
-	must.Equal(t, time.Since(renewedAt).Abs() < time.Hour, true, "handled_at", renewedAt)
-	r.do(t, trial[3])
-	must.Equal(t, pgtest.ValueAt[int](t, r.database, "SELECT count(*) FROM messenger_messages"), 1, "messages after the trial")
-
-	r.follow(t, "10. Schedule it")
-	must.Equal(t, r.runFromCron(t, r.crontab[0], 0), "", "output of a healthy run")
-	r.follow(t, "Monitor")
-	must.Equal(t, len(r.crontab), 3, "lines of the crontab")
-	heartbeat, agent := r.crontab[1], r.crontab[2]
+	r.follow(t, "8. Schedule and monitor it")
+	handleMessage(t, r.database)
+	r.follow(t, "9. See the first record", "Monitor")
+	must.Equal(t, len(r.crontab), 2, "lines of the crontab")
+	heartbeat, agent := r.crontab[0], r.crontab[1]
 	r.requireMonitoredRuns(t, heartbeat)
 
 	watched := filepath.Join(r.home, "inbox.last-success")
@@ -72,15 +62,21 @@ func TestCronGuide_RunsAsDocumented(t *testing.T) {
 func TestCronGuide_RunsWithCompose(t *testing.T) {
 	t.Parallel()
 	r := newCronReader(t)
-	r.prepareApplication(t)
-	r.follow(t, "Build the image", "Add the service")
-	r.requirePrivateURL(t)
-	r.installDocker(t)
-	r.follow(t, "Check and run it once")
-
-	r.follow(t, "Schedule and monitor it")
+	r.installDocker(t, "DATABASE_URL='"+r.symfonyURL()+"'")
+	r.follow(t, "Build the CLI's image", "2. Enable Symfony's inbox", "Prepare the application")
+	must.Equal(t, r.dockerfile, "COPY --from="+cliImage(t)+" "+entrypoint(t)+" /usr/bin/inbox")
+	r.deploy(t)
+	r.follow(t, "Run it in the container")
+	handleMessage(t, r.database)
+	r.follow(t, "See the first record")
 	must.Equal(t, len(r.crontab), 1, "lines of the crontab")
 	r.requireMonitoredRuns(t, r.crontab[0])
+
+	r.installDocker(t, "")
+	must.Contain(t, r.runFromCron(t, r.crontab[0], 1), "INBOX_DATABASE_URL is unset or empty")
+	r.follow(t, "If the container lacks a URL")
+	must.Equal(t, r.runFromCron(t, r.crontab[1], 0), "", "output with the URL from the host")
+	must.Equal(t, r.heartbeats.Load(), 3, "heartbeats")
 }
 
 func TestCronGuide_RenewsForRedis(t *testing.T) {
@@ -89,6 +85,7 @@ func TestCronGuide_RenewsForRedis(t *testing.T) {
 	entry := symfony.Entry(symfony.JSON("waiting"))
 	client := brokers.Dial(t, server.URL())
 	must.Succeed(t, client.Do(t.Context(), "XADD", "failed", "*", "message", entry).Err())
+	must.Succeed(t, client.Do(t.Context(), "XGROUP", "CREATE", "messages", "symfony", "0", "MKSTREAM").Err())
 	r := newCronReader(t, "localhost:6379", server.Address())
 	pgtest.ExecuteAt(t, r.database, symfony.InboxTable, symfony.InboxIndex, recordOfFailedMessage)
 
@@ -96,9 +93,10 @@ func TestCronGuide_RenewsForRedis(t *testing.T) {
 	r.requireRenewedRecord(t)
 	must.Equal(t, r.hold(t).Round(24*time.Hour), 48*time.Hour, "first hold")
 
-	r.installDocker(t)
-	r.follow(t, "10. Schedule it")
-	r.follow(t, "Schedule and monitor it")
+	r.terminal.run(t, command{"inbox lint -f inbox.yaml", "errors: 0, warnings: 0, notes: 0"})
+	r.installDocker(t, "")
+	r.follow(t, "8. Schedule and monitor it")
+	must.Equal(t, len(r.crontab), 2, "lines of the crontab, with and without Compose")
 	for _, job := range r.crontab {
 		must.Equal(t, r.runFromCron(t, job, 0), "", job)
 	}
@@ -107,10 +105,10 @@ func TestCronGuide_RenewsForRedis(t *testing.T) {
 	for _, job := range r.crontab {
 		must.Contain(t, r.runFromCron(t, job, 1), "does not exist", "messenger:setup-transports")
 	}
-	must.Equal(t, r.heartbeats.Load(), 1, "heartbeats")
+	must.Equal(t, r.heartbeats.Load(), 2, "heartbeats")
 
 	r.terminal.run(t, command{text: "sed -i 's/queue: failed/queue: messages/' inbox.yaml"})
-	r.terminal.run(t, command{"inbox lint --project . -f inbox.yaml", "...\n... failed/observe.queue is failed in the configuration...\n...\ninbox: lint failed"})
+	r.terminal.run(t, command{"inbox lint -f inbox.yaml", "...\n... failed/observe.queue is failed in the configuration...\n...\ninbox: lint failed"})
 }
 
 func TestCronGuide_RenewsForAnotherDatabase(t *testing.T) {
@@ -120,7 +118,7 @@ func TestCronGuide_RenewsForAnotherDatabase(t *testing.T) {
 	pgtest.ExecuteAt(t, r.server.URLFor("app", appPassword, "queues"), symfony.MessagesTable, failedMessage)
 	pgtest.ExecuteAt(t, r.database, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable, recordOfFailedMessage)
 
-	r.follow(t, "1. Install the CLI", "Your failure queue is in another database", "10. Schedule it")
+	r.follow(t, "1. Install the CLI", "Your failure queue is in another database", "8. Schedule and monitor it")
 	must.Equal(t, r.runFromCron(t, r.crontab[0], 0), "", "output of a healthy run")
 	r.requireRenewedRecord(t)
 }
@@ -129,7 +127,9 @@ func TestCronGuide_ExplainsMissingTable(t *testing.T) {
 	t.Parallel()
 	r := newCronReader(t)
 	pgtest.ExecuteAt(t, r.database, symfony.MessagesTable)
-	r.follow(t, "1. Install the CLI", "4. Write the manifest", "6. Set the database URL", "The table is missing")
+	r.follow(t, "1. Install the CLI", "3. Write the manifest", "6. Set the database URL")
+	r.terminal.run(t, command{text: ". ~/.inbox.env"})
+	r.follow(t, "The table is missing")
 }
 
 // appPassword needs an escape in a URL, whose % Symfony's DATABASE_URL doubles.
@@ -160,38 +160,52 @@ func newCronReader(t *testing.T, replacements ...string) cronReader {
 	return r
 }
 
-// prepareApplication follows the steps that precede the work on the server.
-func (r cronReader) prepareApplication(t *testing.T) {
-	t.Helper()
-	r.follow(t, "1. Install the CLI", "2. Enable Symfony's inbox", "3. Create the table and deploy")
-	// The installed Symfony predates the inbox, so these statements stand for its migration.
-	pgtest.ExecuteAt(t, r.database, symfony.InboxTable, symfony.InboxIndex)
-	pgtest.ExecuteAt(t, r.database, symfony.MessagesTable, failedMessage,
-		`INSERT INTO messenger_inbox VALUES ('async', 'handled', now() AT TIME ZONE 'utc')`)
-	r.follow(t, "4. Write the manifest", "5. Lint both files")
+// symfonyURL returns the application's DATABASE_URL.
+func (r cronReader) symfonyURL() string {
+	return fmt.Sprintf("postgresql://app:%s@%s:%d/app?serverVersion=16", appPasswordInURL, r.server.Host(), r.server.Port())
 }
 
-// installDocker stands in for "docker compose run", because the tests have no Docker engine. The
-// CLI gets only the variables and the file that the guide's service gives its container.
-func (r cronReader) installDocker(t *testing.T) {
+// deploy creates the tables of an application in which one message failed before the inbox existed.
+func (r cronReader) deploy(t *testing.T) {
 	t.Helper()
-	var compose struct {
-		Services map[string]struct {
-			Image                string
-			Environment, Volumes []string
-		}
-	}
-	must.Succeed(t, yaml.UnmarshalStrict(must.Get(os.ReadFile(filepath.Join(r.app, "compose.inbox.yaml"))).Or(t), &compose))
-	service := compose.Services["inbox"]
-	must.Equal(t, service.Image, search(t, `make docker-image IMG=(\S+)`, cronGuide)[0].text, "image")
-	mount := strings.Split(service.Volumes[0], ":")
+	r.follow(t, "5. Create the table and deploy")
+	// The installed Symfony predates the inbox, so these statements stand for its migration.
+	pgtest.ExecuteAt(t, r.database, symfony.InboxTable, symfony.InboxIndex)
+	pgtest.ExecuteAt(t, r.database, symfony.MessagesTable, failedMessage)
+}
+
+// installDocker stands in for "docker run" and "docker compose exec", because the tests have no Docker
+// engine. A command gets only the variables that -e names, and in the service php also the assignments
+// in serviceEnv.
+func (r cronReader) installDocker(t *testing.T, serviceEnv string) {
+	t.Helper()
+	cli := must.Get(exec.LookPath("inbox")).Or(t)
 	r.installScript(t, "docker", fmt.Sprintf(`set -e
-		case "$*" in "compose "*"-f compose.inbox.yaml run "*) ;; *) exit 125;; esac
-		until [ "$1" = inbox ]; do shift; done
-		cp %[1]s '%[2]s%[3]s'
-		cd '%[2]s'
-		DATABASE_URL=postgresql://placeholder.invalid/app # from Symfony's committed .env
-		exec env -i PATH="$PATH" %[4]s "$@"`, mount[0], t.TempDir(), mount[1], strings.Join(service.Environment, " ")))
+		case "$*" in
+		"run --rm -u $(id -u) -v $PWD:/app:ro -w /app %[1]s "*)
+			shift 9
+			exec env -i '%[2]s' "$@";;
+		"compose exec -T "*)
+			shift 3
+			passed=
+			while [ "$1" = -e ]; do passed="$passed $2=$(printenv "$2")"; shift 2; done
+			[ "$1" = php ] && [ "$PWD" = '%[3]s' ] || exit 125
+			shift
+			exec env -i PATH='%[4]s:/usr/bin:/bin' %[5]s $passed "$@";;
+		esac
+		exit 125`, cliImage(t), cli, r.app, filepath.Dir(cli), serviceEnv))
+}
+
+// cliImage returns the name of the image that the guide builds.
+func cliImage(t *testing.T) string {
+	t.Helper()
+	return search(t, `make docker-image IMG=(\S+)`, cronGuide)[0].text
+}
+
+// entrypoint returns the path of the binary in that image.
+func entrypoint(t *testing.T) string {
+	t.Helper()
+	return search(t, `ENTRYPOINT \["(.+)"\]`, "Dockerfile")[0].text
 }
 
 // requireMonitoredRuns runs a line of the crontab before, while and after deletion is suspended.

@@ -56,7 +56,13 @@ func (r *reader) do(t *testing.T, b block) {
 			must.Equal(t, isHourly, true, line)
 			r.crontab = append(r.crontab, job)
 		}
+	case "dockerfile":
+		r.dockerfile = b.text
 	default:
+		if isImported := strings.HasPrefix(b.text, "apiVersion: messaginginbox"); isImported {
+			r.terminal.run(t, command{"cat inbox.yaml", b.text})
+			return
+		}
 		r.save(t, b.text)
 	}
 }

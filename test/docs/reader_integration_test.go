@@ -40,6 +40,8 @@ type reader struct {
 	terminal     *shell
 	// crontab holds the commands that the reader has scheduled.
 	crontab []string
+	// dockerfile is the line that the reader has added to the application's Dockerfile.
+	dockerfile string
 }
 
 // path is cron's PATH. Unlike the test's own, it has no CLI until the reader installs it.

@@ -38,13 +38,22 @@ type setupStep struct {
 	inApplication bool
 }
 
+// These sections of the README need messages.
+const (
+	firstRecordStep = "8. See the first record"
+	auditStep       = "Which failed messages can I retry?"
+)
+
 // setupSteps need a cluster. The installation guide repeats the README's steps after a first attempt.
 var setupSteps = []setupStep{
 	{page: readme, title: "1. Install the CLI"},
 	{page: readme, title: "2. Install the operator"},
-	{page: readme, title: "5. Apply the manifest", inApplication: true},
-	{page: readme, title: "Which failed messages can I retry?", inApplication: true},
+	{page: readme, title: "4. Write the manifest", inApplication: true},
+	{page: readme, title: "5. Lint and deploy the application", inApplication: true},
+	{page: readme, title: "6. Apply the manifest", inApplication: true},
 	{page: monitoringGuide, title: "Metrics and alerts"},
+	{page: readme, title: firstRecordStep, inApplication: true},
+	{page: readme, title: auditStep, inApplication: true},
 	{page: installGuide, title: "Install the CLI"},
 	{page: installGuide, title: "Private registry"},
 	{page: installGuide, title: "Check the installation"},
@@ -69,13 +78,61 @@ func setupCommands(t *testing.T) []command {
 	return commands
 }
 
+// importAndLint returns the README's commands that write the manifest and lint the application.
+func importAndLint(t *testing.T) (importer, linter command) {
+	t.Helper()
+	importer = commandsIn(t, section(t, readme, "4. Write the manifest"))[0]
+	linter = commandsIn(t, section(t, readme, "5. Lint and deploy the application"))[0]
+	return importer, linter
+}
+
 func TestReadme_ExampleIsRightAsCopied(t *testing.T) {
 	t.Parallel()
+	importer, linter := importAndLint(t)
 	terminal := newShell(t, readmeApplication(t))
 	for _, c := range []command{
-		{"inbox lint --project . -f inbox.yaml --strict", "errors: 0, warnings: 0, notes: 0"},
-		{"inbox diff --project . -f inbox.yaml", "orders matches the configuration."},
+		{linter.text + " --strict", linter.output},
 		{"inbox check -f inbox.yaml", "...\nRetention: required 47h, application period 8760h, prune after 168h"},
+		importer,
+		{"cat inbox.yaml", search(t, manifestBlock, readme)[0].text},
+	} {
+		terminal.run(t, c)
+	}
+}
+
+func TestReadme_QuotesRefusalOfShortRetention(t *testing.T) {
+	t.Parallel()
+	refusal := search(t, "```text\n(spec.retention.period .*)\n```", readme)[0].text
+	terminal := newShell(t, readmeApplication(t))
+	terminal.run(t, command{
+		`sed 's/^  retention:$/&\n    period: 1h/' inbox.yaml | inbox check -f -`,
+		"...\ninbox: orders would not be Ready (TooShort): " + refusal,
+	})
+}
+
+// Most applications have a sync transport, and many have their own retries or a batch handler.
+func TestReadme_StepsFitOrdinaryApplication(t *testing.T) {
+	t.Parallel()
+	dir := readmeApplication(t)
+	configFile := filepath.Join(dir, "config/packages/messenger.yaml")
+	config := strings.NewReplacer(
+		"      async:\n", "      sync: 'sync://'\n      async:\n",
+		"        inbox:", "        retry_strategy: {max_retries: 5}\n        inbox:",
+	).Replace(string(must.Get(os.ReadFile(configFile)).Or(t)))
+	must.Succeed(t, os.WriteFile(configFile, []byte(config), 0o600))
+	const handler = "<?php\n\nfinal class Indexer implements BatchHandlerInterface {}\n"
+	must.Succeed(t, os.MkdirAll(filepath.Join(dir, "src"), 0o700))
+	must.Succeed(t, os.WriteFile(filepath.Join(dir, "src/Indexer.php"), []byte(handler), 0o600))
+
+	importer, linter := importAndLint(t)
+	terminal := newShell(t, dir)
+	for _, c := range []command{
+		importer,
+		{"cat inbox.yaml", "...\n- name: sync\n...\nmaxRetries: 5\n..."},
+		{linter.text, "...\nsrc/Indexer.php:3...\n...\nerrors: 0, warnings: 1, notes: 0"},
+		{text: `sed -i 's/^    - name: async$/&\n      batchHandlers: true/' inbox.yaml`},
+		linter,
+		{text: "inbox check -f inbox.yaml"},
 	} {
 		terminal.run(t, c)
 	}

@@ -17,7 +17,7 @@ import (
 )
 
 // A new user follows the README and the monitoring guide. The application is deployed, and one of
-// its messages failed three days ago, after its work was committed.
+// its messages failed three days ago.
 func TestSetup_RenewsAndExposesMetrics(t *testing.T) {
 	ctx := t.Context()
 	env := must.Get(environment.Prepare(ctx, "setup", t.Output())).Or(t)
@@ -26,7 +26,6 @@ func TestSetup_RenewsAndExposesMetrics(t *testing.T) {
 	addPrometheus(t, env)
 	url := env.Postgres.NewDatabase(t)
 	pgtest.ExecuteAt(t, url, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable,
-		`INSERT INTO messenger_inbox VALUES ('async', 'order-1', now() - interval '3 days')`,
 		`INSERT INTO messenger_messages (queue_name, headers, body, created_at, available_at)
 			VALUES ('failed', '{"message_id":"order-1"}', '{}', now() - interval '3 days', now() - interval '3 days')`)
 
@@ -42,6 +41,12 @@ func TestSetup_RenewsAndExposesMetrics(t *testing.T) {
 			dir = application
 		}
 		terminal.run(t, command{text: "cd '" + dir + "'"})
+		switch step.title {
+		case firstRecordStep:
+			handleMessage(t, url)
+		case auditStep:
+			requireRenewal(t, terminal, url)
+		}
 		for _, c := range step.commands(t) {
 			c.text = strings.ReplaceAll(c.text, "/usr/local/bin", binaries)
 			terminal.run(t, c)
@@ -50,11 +55,18 @@ func TestSetup_RenewsAndExposesMetrics(t *testing.T) {
 			requireMonitoring(t, env)
 		}
 	}
-	must.Equal(t, pgtest.ValueAt[bool](t, url,
-		`SELECT handled_at > now() - interval '1 day' FROM messenger_inbox WHERE message_id = 'order-1'`), true, "renewed")
 
 	terminal.run(t, command{text: "cd '" + application + "'"})
 	renameResource(t, terminal)
+}
+
+// requireRenewal gives the failed message a record, as if its work had been committed, and requests a Job.
+func requireRenewal(t *testing.T, terminal *shell, url string) {
+	t.Helper()
+	pgtest.ExecuteAt(t, url, `INSERT INTO messenger_inbox VALUES ('async', 'order-1', now() - interval '3 days')`)
+	terminal.run(t, command{"kubectl inbox prune orders --now -n shop", "...\nDone: Renewed 1 record..."})
+	must.Equal(t, pgtest.ValueAt[bool](t, url,
+		`SELECT handled_at > now() - interval '1 day' FROM messenger_inbox WHERE message_id = 'order-1'`), true, "renewed")
 }
 
 // renameResource follows the guide that renames the resource from orders to shop.

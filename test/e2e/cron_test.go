@@ -40,7 +40,7 @@ func TestCronJob_RunsAsDocumented(t *testing.T) {
 	must.Succeed(t, env.PutSecret(t.Context(), app.namespace, "database", "DATABASE_URL", app.serviceURL))
 
 	file := filepath.Join(t.TempDir(), "inbox.yaml")
-	must.Succeed(t, os.WriteFile(file, []byte(block("# inbox.yaml")), 0o600))
+	must.Succeed(t, os.WriteFile(file, []byte(block("apiVersion: messaginginbox")), 0o600))
 	create := strings.Fields(strings.Replace(block("kubectl create"), "inbox.yaml", file, 1))
 	kubectl(t, append([]string{"-n", app.namespace}, create[1:]...)...)
 	image := kubectl(t, "-n", environment.Namespace, "get", "deployment/messaging-inbox-manager",
