@@ -29,13 +29,13 @@ func (i *inbox) pruneBefore(cutoff string) {
 	r := newRun(conn, i.options(), nil)
 	r.session = &session{conn: conn, pooled: true, lockTimeout: time.Second, statementTimeout: 10 * time.Second}
 	r.deleter = &deleter{session: r.session, table: tab}
-	w := must.Get(newScanner(ctx, r.deleter, instant)).Or(i.t)
-	if err := r.deleteExpired(ctx, w); err != nil || r.report.Result != ResultDone {
+	ranges := must.Get(newRangeDeleter(ctx, r.deleter, instant)).Or(i.t)
+	if err := r.deleteExpired(ctx, ranges); err != nil || r.report.Result != ResultDone {
 		i.t.Fatal(err, r.report)
 	}
 }
 
-// The server's clock cannot be set, so the test passes an exact cutoff to the scanner.
+// The server's clock cannot be set, so the test passes an exact cutoff to the rangeDeleter.
 func TestPrune_KeepsRecordAtCutoff(t *testing.T) {
 	t.Parallel()
 	cases := []struct {

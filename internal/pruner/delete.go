@@ -45,7 +45,7 @@ func (p predicate) and(condition string, argument any) predicate {
 	return restricted
 }
 
-// deleter deletes the batches that a scanner selects.
+// deleter deletes the batches that a rangeDeleter selects.
 type deleter struct {
 	session     *session
 	table       table

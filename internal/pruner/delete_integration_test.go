@@ -96,7 +96,7 @@ func TestPrune_StopsWhenClockMovesBack(t *testing.T) {
 	r := newRun(conn, i.options(), nil)
 	r.session = &session{conn: conn, lockTimeout: time.Second, statementTimeout: 10 * time.Second}
 	r.deleter = &deleter{session: r.session, table: tab}
-	w := must.Get(newScanner(t.Context(), r.deleter, time.Now())).Or(t)
+	w := must.Get(newRangeDeleter(t.Context(), r.deleter, time.Now())).Or(t)
 	r.session.earliest = time.Now().Add(time.Minute)
 	report, err := r.complete(t.Context(), r.deleteExpired(t.Context(), w))
 	if err != nil || report.Result != ResultRefused || report.Reason != ReasonClockMovedBack || i.count() != 2000 {

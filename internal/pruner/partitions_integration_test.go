@@ -109,7 +109,7 @@ func TestPrune_ReportsRecordsOfAttachedPartition(t *testing.T) {
 	r := i.during(i.options(), func() {
 		i.exec("ALTER TABLE messenger_inbox ATTACH PARTITION more FOR VALUES IN ('mails')")
 	})
-	// The scan does not return to the time range of its first batch.
+	// The run does not return to the time range of its first batch.
 	i.expect(r, ResultTimeLimit, ReasonRecordsLeft, 1900)
 	i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 100)
 }

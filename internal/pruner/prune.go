@@ -99,11 +99,11 @@ func (r *run) prune(ctx context.Context) (err error) {
 		}
 		defer func() { err = cmp.Or(err, unlock(ctx)) }()
 	}
-	s, err := r.prepare(ctx)
+	ranges, err := r.prepare(ctx)
 	if err != nil {
 		return err
 	}
-	if err = r.deleteExpired(ctx, s); err != nil {
+	if err = r.deleteExpired(ctx, ranges); err != nil {
 		return err
 	}
 	return r.conclude(ctx)
@@ -135,18 +135,18 @@ func (r *run) setCutoff(ctx context.Context) error {
 	return nil
 }
 
-// prepare determines the cutoff and where the scan of the table begins.
-func (r *run) prepare(ctx context.Context) (s *scanner, err error) {
+// prepare determines the cutoff and where deletion begins.
+func (r *run) prepare(ctx context.Context) (ranges *rangeDeleter, err error) {
 	r.deleter = &deleter{dryRun: r.options.DryRun, session: r.session, table: r.table}
 	if err = r.setCutoff(ctx); err != nil {
 		return nil, err
 	}
 	r.report.Cutoff = &r.cutoff
 	err = r.retry(ctx, func() (err error) {
-		s, err = newScanner(ctx, r.deleter, r.cutoff)
+		ranges, err = newRangeDeleter(ctx, r.deleter, r.cutoff)
 		return err
 	})
-	return s, err
+	return ranges, err
 }
 
 // wasInterrupted reports whether err is merely the effect of canceling ctx. Once deletion has begun,

@@ -64,7 +64,7 @@ type Report struct {
 	// OutcomeUnknown reports that the connection was lost during a batch, which may have been
 	// committed. RowsDeleted excludes that batch.
 	OutcomeUnknown bool `json:"outcomeUnknown,omitempty"`
-	// Left is the number of expired records that remain after a full scan of the table, capped at
+	// Left is the number of expired records that remain after deletion reached the cutoff, capped at
 	// 10,000. It is 0 if the run stopped early.
 	Left int64 `json:"left,omitempty"`
 	// Cutoff is the time, in UTC, before which records were expired. It is nil if deletion did not

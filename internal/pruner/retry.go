@@ -80,7 +80,7 @@ func newRetryState() retryState { return retryState{skipSize: 1, backoff: minBac
 // handleBatchError prepares the next attempt after a failed batch: it shrinks the batch, and skips
 // records that stay locked. It returns a stop reason or an error if the run cannot continue.
 func (r *run) handleBatchError(
-	ctx context.Context, s *scanner, p *pacer, retries *retryState, cause error,
+	ctx context.Context, ranges *rangeDeleter, p *pacer, retries *retryState, cause error,
 ) (reason string, err error) {
 	code := sqlState(cause)
 	switch {
@@ -109,7 +109,7 @@ func (r *run) handleBatchError(
 	case exhausted:
 		return ReasonLockTimeout, nil
 	case stuck:
-		if err = r.skipLocked(ctx, s, retries); err != nil {
+		if err = r.skipLocked(ctx, ranges, retries); err != nil {
 			return "", err
 		}
 	}
@@ -119,11 +119,11 @@ func (r *run) handleBatchError(
 }
 
 // skipLocked skips locked records, twice as many on each consecutive call. While the whole table
-// is locked, the scan keeps its position instead.
-func (r *run) skipLocked(ctx context.Context, s *scanner, retries *retryState) error {
+// is locked, the run keeps its position instead.
+func (r *run) skipLocked(ctx context.Context, ranges *rangeDeleter, retries *retryState) error {
 	err := r.deleter.probeTableLocks(ctx)
 	if err == nil {
-		err = s.skip(ctx, retries.skipSize)
+		err = ranges.skip(ctx, retries.skipSize)
 	}
 	if sqlState(err) == lockNotAvailable {
 		retries.failures = 0

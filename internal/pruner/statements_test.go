@@ -42,11 +42,11 @@ func TestStatements_MatchGoldenFile(t *testing.T) {
 			{Method: "btree", Columns: []string{"consumer", "handled_at"}, Valid: true, Ready: true},
 		},
 	}
-	s := &scanner{deleter: &deleter{session: &session{}, table: newTable(contract, observed, nil)}}
+	d := &rangeDeleter{deleter: &deleter{session: &session{}, table: newTable(contract, observed, nil)}}
 	got := fmt.Sprintf(statementsTemplate,
-		s.delete(s.deletable(s.between(time.Time{}, time.Time{})), nil).sql,
-		s.delete(s.atLocations(0, nil, time.Time{}), nil).sql,
-		s.table.renewalSQL(renewSQL))
+		d.delete(d.deletable(d.between(time.Time{}, time.Time{})), nil).sql,
+		d.delete(d.atLocations(0, nil, time.Time{}), nil).sql,
+		d.table.renewalSQL(renewSQL))
 
 	const golden = "testdata/statements.sql"
 	if *update {

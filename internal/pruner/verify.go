@@ -10,10 +10,10 @@ import (
 const (
 	// maxLeft is where the count of leftover records stops.
 	maxLeft = 10_000
-	// maxRescanCost limits the second scan, which looks for expired records that survived the first. If
+	// maxRecountCost limits countLeftovers, which looks for expired records that survived deletion. If
 	// the run deleted more records than this, it is skipped, unless the table has a trigger that can
 	// cancel deletions. It reads past the deleted records, in about a quarter of the time of the deletion.
-	maxRescanCost = 100_000
+	maxRecountCost = 100_000
 )
 
 // deleteTriggersSQL names up to five triggers of the table and its partitions that can cancel the
@@ -25,10 +25,10 @@ const deleteTriggersSQL = `SELECT coalesce(array_agg(name), '{}') FROM (
 		AND tgtype & 11 = 11 AND NOT tgisinternal AND tgenabled IN ('O', 'A')
 	ORDER BY name LIMIT 5) AS found`
 
-// conclude verifies a completed scan, removes expired leases and adds the summary to the report.
+// conclude verifies a completed deletion, removes expired leases and adds the summary to the report.
 func (r *run) conclude(ctx context.Context) error {
 	if r.report.Result == ResultDone {
-		// Check that the table was not altered or replaced during the scan. Each DELETE checks this too,
+		// Check that the table was not altered or replaced during the run. Each DELETE checks this too,
 		// but a dry run executes none.
 		if err := r.session.checkUnchanged(ctx, r.table); err != nil && !isContention(err) {
 			return err
@@ -60,15 +60,15 @@ func (r *run) conclude(ctx context.Context) error {
 // deletedAll reports whether no expired record of a covered transport is known to remain.
 func (r *run) deletedAll() bool { return r.report.Result == ResultDone && !r.options.DryRun }
 
-// checkLeftovers changes the result if expired records survived a complete scan. A trigger can keep
-// a record silently, and another session can write one into a range that was already scanned.
+// checkLeftovers changes the result if expired records survived a complete deletion. A trigger can keep
+// a record silently, and another session can write one into a range that was already deleted.
 func (r *run) checkLeftovers(ctx context.Context) error {
 	var triggers []string
 	err := r.retry(ctx, func() error { return r.session.read(ctx, &triggers, deleteTriggersSQL, int64(r.table.oid)) })
 	if err != nil {
 		return fmt.Errorf("read the triggers of %s: %w", r.table.name, err)
 	}
-	if len(triggers) == 0 && r.report.RowsDeleted > maxRescanCost {
+	if len(triggers) == 0 && r.report.RowsDeleted > maxRecountCost {
 		return nil
 	}
 	left, err := r.countLeftovers(ctx)
@@ -92,19 +92,19 @@ func (r *run) checkLeftovers(ctx context.Context) error {
 	return nil
 }
 
-// countLeftovers repeats the scan as a dry run, and counts up to maxLeft records.
+// countLeftovers repeats the deletion as a dry run, and counts up to maxLeft records.
 func (r *run) countLeftovers(ctx context.Context) (left int64, err error) {
-	var s *scanner
+	var ranges *rangeDeleter
 	err = r.retry(ctx, func() (err error) {
-		s, err = newScanner(ctx, &deleter{session: r.session, table: r.table, dryRun: true}, r.cutoff)
+		ranges, err = newRangeDeleter(ctx, &deleter{session: r.session, table: r.table, dryRun: true}, r.cutoff)
 		return err
 	})
-	for size := r.options.BatchSize; err == nil && !s.finished() && left < maxLeft; {
+	for size := r.options.BatchSize; err == nil && !ranges.finished() && left < maxLeft; {
 		if reason := r.stopReason(ctx); reason != "" {
 			return left, &stopped{reason: reason}
 		}
 		err = r.retry(ctx, func() error {
-			rows, stepErr := s.step(ctx, size)
+			rows, stepErr := ranges.step(ctx, size)
 			left += rows
 			return stepErr
 		})

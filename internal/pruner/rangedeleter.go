@@ -20,10 +20,10 @@ const (
 	orderedTimesSQL = `(SELECT "handled_at" AS at FROM {table} WHERE %s ORDER BY 1)`
 )
 
-// scanner deletes ranges of an index, oldest records first. Its positions are values of the
+// rangeDeleter deletes ranges of an index, oldest records first. Its positions are values of the
 // time column; a value without a time zone is represented as UTC. A batch covers all transports,
 // because their records share heap pages, which would otherwise be rewritten once per transport.
-type scanner struct {
+type rangeDeleter struct {
 	spans
 	*deleter
 	next *batchEnd // end of the next batch, if already known
@@ -36,54 +36,54 @@ type batchEnd struct {
 	size int        // the batch size for which the bound was computed
 }
 
-// newScanner starts at the oldest record. Records dated -infinity have no age and are kept.
-func newScanner(ctx context.Context, d *deleter, cutoff time.Time) (*scanner, error) {
-	s := &scanner{deleter: d}
+// newRangeDeleter starts at the oldest record. Records dated -infinity have no age and are kept.
+func newRangeDeleter(ctx context.Context, batches *deleter, cutoff time.Time) (*rangeDeleter, error) {
+	d := &rangeDeleter{deleter: batches}
 	expired := predicate{condition: `"handled_at" > '-infinity' AND "handled_at" < $1`, arguments: []any{d.table.value(cutoff)}}
 	var oldest *time.Time
-	if err := d.session.transaction(ctx, s.nthTime(expired, 0, &oldest)); err != nil {
+	if err := d.session.transaction(ctx, d.nthTime(expired, 0, &oldest)); err != nil {
 		return nil, fmt.Errorf("find the oldest record of %s: %w", d.table.name, err)
 	}
 	if oldest != nil {
-		s.pending = []span{{from: *oldest, to: cutoff}}
+		d.pending = []span{{from: *oldest, to: cutoff}}
 	}
-	return s, nil
+	return d, nil
 }
 
 // between selects the records in a half-open time range.
-func (s *scanner) between(from, to time.Time) predicate {
+func (d *rangeDeleter) between(from, to time.Time) predicate {
 	return predicate{
 		condition: `"handled_at" >= $1 AND "handled_at" < $2`,
-		arguments: []any{s.table.value(from), s.table.value(to)},
+		arguments: []any{d.table.value(from), d.table.value(to)},
 	}
 }
 
-// deletable restricts a predicate to the transports whose records this scanner deletes.
-func (s *scanner) deletable(where predicate) predicate {
-	return where.and(`"consumer" = ANY ($%d)`, s.table.covered)
+// deletable restricts a predicate to the transports whose records the run deletes.
+func (d *rangeDeleter) deletable(where predicate) predicate {
+	return where.and(`"consumer" = ANY ($%d)`, d.table.covered)
 }
 
 // nthTime builds nthTimeSQL. It filters on indexed columns only, to allow an index-only scan.
-func (s *scanner) nthTime(where predicate, offset int, result **time.Time) statement {
+func (d *rangeDeleter) nthTime(where predicate, offset int, result **time.Time) statement {
 	var branches []string
-	for _, transport := range s.table.covered { // Symfony's index is in time order only within a transport.
+	for _, transport := range d.table.covered { // Symfony's index is in time order only within a transport.
 		condition := where.condition + where.bind(` AND "consumer" = $%d`, transport)
 		branches = append(branches, fmt.Sprintf(orderedTimesSQL, condition))
 	}
 	sql := fmt.Sprintf(nthTimeSQL, strings.Join(branches, " UNION ALL "), where.bind("$%d", int64(offset)))
-	return statement{sql: s.table.sql(sql), arguments: where.arguments, row: []any{result}}
+	return statement{sql: d.table.sql(sql), arguments: where.arguments, row: []any{result}}
 }
 
 // nextBatch returns the end of a batch of size records at the current position. last reports that
 // the batch ends the current range, and tied that more than size records share its first timestamp.
-func (s *scanner) nextBatch(ctx context.Context, size int) (end time.Time, last, tied bool, err error) {
-	current := s.pending[0]
-	next := s.next
-	s.next = nil
+func (d *rangeDeleter) nextBatch(ctx context.Context, size int) (end time.Time, last, tied bool, err error) {
+	current := d.pending[0]
+	next := d.next
+	d.next = nil
 	if next == nil || next.size > size+size/2 {
 		next = &batchEnd{size: size}
-		query := s.nthTime(s.between(current.from, current.to), size, &next.at)
-		if err = s.session.transaction(ctx, query); err != nil {
+		query := d.nthTime(d.between(current.from, current.to), size, &next.at)
+		if err = d.session.transaction(ctx, query); err != nil {
 			return time.Time{}, false, false, err
 		}
 	}
@@ -97,45 +97,45 @@ func (s *scanner) nextBatch(ctx context.Context, size int) (end time.Time, last,
 }
 
 // step deletes up to size records and advances. After an error the position is unchanged.
-func (s *scanner) step(ctx context.Context, size int) (int64, error) {
-	if s.ties != nil {
-		return s.stepTies(ctx, size)
+func (d *rangeDeleter) step(ctx context.Context, size int) (int64, error) {
+	if d.ties != nil {
+		return d.stepTies(ctx, size)
 	}
-	end, last, tied, err := s.nextBatch(ctx, size)
+	end, last, tied, err := d.nextBatch(ctx, size)
 	if err != nil {
 		return 0, err
 	}
-	if tied && !s.dryRun {
-		s.ties = &ties{}
-		return s.stepTies(ctx, size)
+	if tied && !d.dryRun {
+		d.ties = &ties{}
+		return d.stepTies(ctx, size)
 	}
-	current := s.pending[0]
+	current := d.pending[0]
 	var next *batchEnd
 	var prefetch []statement
 	if !last {
 		// Find the end of the following batch in the same round trip, before any record is locked.
 		next = &batchEnd{size: size}
-		prefetch = []statement{s.nthTime(s.between(end, current.to), size, &next.at)}
+		prefetch = []statement{d.nthTime(d.between(end, current.to), size, &next.at)}
 	}
-	rows, err := s.deleteBatch(ctx, s.deletable(s.between(current.from, end)), prefetch...)
+	rows, err := d.deleteBatch(ctx, d.deletable(d.between(current.from, end)), prefetch...)
 	if err != nil {
 		return 0, err
 	}
-	s.advance(end, last)
-	s.next = next
+	d.advance(end, last)
+	d.next = next
 	return rows, nil
 }
 
 // skip advances by about size records without deleting them.
-func (s *scanner) skip(ctx context.Context, size int) error {
-	if s.ties != nil {
-		s.ties.skipped = true
-		s.advanceTies(len(s.ties.nextBatch(size)), 0)
+func (d *rangeDeleter) skip(ctx context.Context, size int) error {
+	if d.ties != nil {
+		d.ties.skipped = true
+		d.advanceTies(len(d.ties.nextBatch(size)), 0)
 		return nil
 	}
-	end, last, _, err := s.nextBatch(ctx, size)
+	end, last, _, err := d.nextBatch(ctx, size)
 	if err == nil {
-		s.skipTo(end, last)
+		d.skipTo(end, last)
 	}
 	return err
 }
@@ -182,61 +182,61 @@ func (t *ties) nextBatch(size int) []pgtype.TID {
 	return tids
 }
 
-func (s *scanner) listTies(ctx context.Context, size int) error {
-	limit := s.ties.kept + min(size*batchesPerListing, maxListedTies)
-	where := s.deletable(predicate{condition: `"handled_at" = $1`, arguments: []any{s.table.value(s.pending[0].from)}})
-	sql := s.table.sql(fmt.Sprintf(listTiesSQL, where.condition, where.bind("$%d", int64(limit))))
+func (d *rangeDeleter) listTies(ctx context.Context, size int) error {
+	limit := d.ties.kept + min(size*batchesPerListing, maxListedTies)
+	where := d.deletable(predicate{condition: `"handled_at" = $1`, arguments: []any{d.table.value(d.pending[0].from)}})
+	sql := d.table.sql(fmt.Sprintf(listTiesSQL, where.condition, where.bind("$%d", int64(limit))))
 	listed := make([]location, 0, limit)
 	var l location
-	err := s.session.transaction(ctx, statement{sql: sql, arguments: where.arguments, each: func(rows pgx.Rows) error {
+	err := d.session.transaction(ctx, statement{sql: sql, arguments: where.arguments, each: func(rows pgx.Rows) error {
 		err := rows.Scan(&l.partition, &l.tid)
 		listed = append(listed, l)
 		return err
 	}})
 	if err == nil {
-		s.ties.listed = listed
-		s.ties.complete = len(listed) < limit
+		d.ties.listed = listed
+		d.ties.complete = len(listed) < limit
 	}
 	return err
 }
 
 // atLocations selects listed ties, if they still have the given time.
-func (s *scanner) atLocations(partition uint32, tids []pgtype.TID, at time.Time) predicate {
-	return s.table.onlyCovered(predicate{condition: tiesAtLocations, arguments: []any{int64(partition), tids, s.table.value(at)}})
+func (d *rangeDeleter) atLocations(partition uint32, tids []pgtype.TID, at time.Time) predicate {
+	return d.table.onlyCovered(predicate{condition: tiesAtLocations, arguments: []any{int64(partition), tids, d.table.value(at)}})
 }
 
 // stepTies deletes up to size of the ties at the current position.
-func (s *scanner) stepTies(ctx context.Context, size int) (rows int64, err error) {
-	if len(s.ties.listed) == 0 {
-		if err = s.listTies(ctx, size); err != nil {
+func (d *rangeDeleter) stepTies(ctx context.Context, size int) (rows int64, err error) {
+	if len(d.ties.listed) == 0 {
+		if err = d.listTies(ctx, size); err != nil {
 			return 0, err
 		}
 	}
-	tids := s.ties.nextBatch(size)
+	tids := d.ties.nextBatch(size)
 	if len(tids) > 0 {
-		rows, err = s.deleteBatch(ctx, s.atLocations(s.ties.listed[0].partition, tids, s.pending[0].from))
+		rows, err = d.deleteBatch(ctx, d.atLocations(d.ties.listed[0].partition, tids, d.pending[0].from))
 		if err != nil {
 			return 0, err
 		}
 	}
-	s.advanceTies(len(tids), int(rows))
+	d.advanceTies(len(tids), int(rows))
 	return rows, nil
 }
 
 // advanceTies drops the processed records from the list. Once all records with this timestamp
-// are processed, it moves the scan to the next timestamp.
-func (s *scanner) advanceTies(processed, deleted int) {
-	s.ties.listed = s.ties.listed[processed:]
-	s.ties.kept += processed - deleted
-	if len(s.ties.listed) > 0 || !s.ties.complete {
+// are processed, it moves the position to the next timestamp.
+func (d *rangeDeleter) advanceTies(processed, deleted int) {
+	d.ties.listed = d.ties.listed[processed:]
+	d.ties.kept += processed - deleted
+	if len(d.ties.listed) > 0 || !d.ties.complete {
 		return
 	}
-	end := s.pending[0].from.Add(timestampResolution)
-	last := !end.Before(s.pending[0].to)
-	if s.ties.skipped {
-		s.skipTo(end, last)
+	end := d.pending[0].from.Add(timestampResolution)
+	last := !end.Before(d.pending[0].to)
+	if d.ties.skipped {
+		d.skipTo(end, last)
 	} else {
-		s.advance(end, last)
+		d.advance(end, last)
 	}
-	s.ties = nil
+	d.ties = nil
 }

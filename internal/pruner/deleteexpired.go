@@ -14,13 +14,13 @@ type span struct {
 	from, to time.Time
 }
 
-// spans tracks the position of a scan.
+// spans tracks the position of a rangeDeleter.
 type spans struct {
 	pending []span // the current range comes first
 	skipped []span // ranges with locked records
 }
 
-// finished reports whether every range has been scanned or skipped.
+// finished reports whether every range has been deleted or skipped.
 func (s *spans) finished() bool { return len(s.pending) == 0 }
 
 // advance moves the start of the current range, or removes the range if last is true.
@@ -45,16 +45,16 @@ func (s *spans) requeueSkipped() bool {
 	return len(s.pending) > 0
 }
 
-// scanPasses is the number of passes over the table. Later passes retry only the skipped ranges.
-const scanPasses = 2
+// deletePasses is the number of passes over the table. Later passes retry only the skipped ranges.
+const deletePasses = 2
 
 // deleteExpired deletes batches until no expired record is left or the run must stop, and sets the result.
-func (r *run) deleteExpired(ctx context.Context, s *scanner) error {
+func (r *run) deleteExpired(ctx context.Context, ranges *rangeDeleter) error {
 	pacing := newPacer(r.options.BatchSize)
 	retries := newRetryState()
-	for range scanPasses {
-		for !s.finished() {
-			reason, err := r.runBatch(ctx, s, pacing, &retries)
+	for range deletePasses {
+		for !ranges.finished() {
+			reason, err := r.runBatch(ctx, ranges, pacing, &retries)
 			if err != nil {
 				return err
 			}
@@ -63,7 +63,7 @@ func (r *run) deleteExpired(ctx context.Context, s *scanner) error {
 				return nil
 			}
 		}
-		if !s.requeueSkipped() {
+		if !ranges.requeueSkipped() {
 			r.report.setResult(ResultDone, ReasonCompleted)
 			return nil
 		}
@@ -73,7 +73,9 @@ func (r *run) deleteExpired(ctx context.Context, s *scanner) error {
 }
 
 // runBatch deletes one batch and pauses. It returns the reason to stop, if any.
-func (r *run) runBatch(ctx context.Context, s *scanner, p *pacer, retries *retryState) (reason string, err error) {
+func (r *run) runBatch(
+	ctx context.Context, ranges *rangeDeleter, p *pacer, retries *retryState,
+) (reason string, err error) {
 	if reason, err = r.awaitReplicas(ctx); reason != "" || err != nil {
 		return reason, err
 	}
@@ -84,16 +86,16 @@ func (r *run) runBatch(ctx context.Context, s *scanner, p *pacer, retries *retry
 		return reason, nil
 	}
 	started := time.Now()
-	rows, err := s.step(ctx, p.size)
+	rows, err := ranges.step(ctx, p.size)
 	if err != nil {
-		return r.handleBatchError(ctx, s, p, retries, err)
+		return r.handleBatchError(ctx, ranges, p, retries, err)
 	}
 	pause := p.succeeded(time.Now(), time.Since(started), r.session.writes.take() > 0)
 	*retries = newRetryState()
 	r.report.RowsDeleted += rows
 	r.report.Batches++
 	r.progress(Progress{RowsDeleted: r.report.RowsDeleted})
-	if !s.finished() {
+	if !ranges.finished() {
 		r.sleep(ctx, pause)
 	}
 	return "", nil
