@@ -214,33 +214,41 @@ func (r *Resource) recordedWindowExceeds(retention time.Duration) bool {
 	return !anyLonger
 }
 
-// trackKept notes in State.Previous if a lowered applicationPeriod deletes required records, and then
-// updates State.Kept.
+// trackKept updates State.Kept. It first checks for a lowered applicationPeriod, because only the old
+// State.Kept says how long Symfony has kept records so far.
+//
+// For example, one commit lowers the required retention from 300h to 50h, and applicationPeriod from
+// 400h to 168h. Symfony has kept the required records for all 300h, which becomes Previous.KeptBefore.
+// From now on it keeps them for only 168h, which becomes Kept.Age.
 func (r *Resource) trackKept(required time.Duration, now time.Time) {
-	application := r.Spec.Retention.ApplicationPeriod.Duration()
-	if application < required {
+	if r.Spec.Retention.ApplicationPeriod.Duration() < required {
 		return // RetentionSafe is False, so this spec is not rolled out.
 	}
-	r.recordLoweredApplicationPeriod(application, now)
+	r.recordLoweredApplicationPeriod(now)
+	r.setKeptAge(r.keptAge(required), now)
+}
 
-	longestRequired := r.State.Previous.atLeast(redelivery.RoundUp(required))
-	r.setKeptAge(min(longestRequired, application), now)
+// keptAge returns the age up to which Symfony keeps the records that this spec or an earlier one requires.
+func (r *Resource) keptAge(required time.Duration) time.Duration {
+	requiredByAnySpec := r.State.Previous.atLeast(redelivery.RoundUp(required))
+	return min(requiredByAnySpec, r.Spec.Retention.ApplicationPeriod.Duration())
 }
 
 // recordLoweredApplicationPeriod notes in State.Previous that Symfony will no longer keep records
 // that it has kept so far, and that earlier messages require. checkApplicationPeriod and
 // previousRetention report this.
-func (r *Resource) recordLoweredApplicationPeriod(application time.Duration, now time.Time) {
+func (r *Resource) recordLoweredApplicationPeriod(now time.Time) {
 	previous := r.State.Previous
 	if previous == nil {
 		return
 	}
-	keptAndRequired := min(r.State.Kept.Age, previous.Required)
-	if application >= keptAndRequired {
+	keptBefore := min(r.State.Kept.Age, previous.Required)
+	keptFromNow := r.Spec.Retention.ApplicationPeriod.Duration()
+	if keptFromNow >= keptBefore {
 		return
 	}
-	previous.KeptBefore = max(previous.KeptBefore, keptAndRequired)
-	previous.InForceFor = max(previous.InForceFor, r.State.Kept.exceededFor(application, now))
+	previous.KeptBefore = max(previous.KeptBefore, keptBefore)
+	previous.InForceFor = max(previous.InForceFor, r.State.Kept.exceededFor(keptFromNow, now))
 }
 
 // setKeptAge sets State.Kept.Age, and notes when it grew. As in recordRaise, a recent raise stays.
@@ -349,7 +357,7 @@ func (r *Resource) revertedNote() string {
 func (r *Resource) checkApplicationPeriod() *metav1.Condition {
 	p := r.State.Previous
 	application := r.Spec.Retention.ApplicationPeriod.Duration()
-	// A record that was written under the previous spec is at most InForceFor old, and at most Kept.
+	// A record that relied on the longer period is no older than InForceFor, and no older than KeptBefore.
 	if p == nil || application >= min(p.KeptBefore, p.InForceFor) {
 		return nil
 	}
