@@ -109,7 +109,8 @@ func FindTables(ctx context.Context, db postgres.Beginner, schema, inboxTable st
 func (t *Tables) addNamed(ctx context.Context, tx pgx.Tx, name, inboxSchema string) error {
 	schema, relation, qualified := strings.Cut(name, ".")
 	if !qualified {
-		schema, relation = "", name
+		schema = ""
+		relation = name
 	}
 	var table string
 	var inSearchPath bool
