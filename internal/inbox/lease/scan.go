@@ -91,8 +91,11 @@ func (s Set) ScanState(id, scope string) redelivery.ScanState {
 func (s Set) LastScans() map[string]time.Time {
 	scans := map[string]time.Time{}
 	for _, r := range s.rows {
-		hasQueues := r.kind == kindScan || r.kind == kindClaim && r.scope != ""
-		if _, known := scans[r.lease]; !known && hasQueues && !s.expired(r) {
+		if _, known := scans[r.lease]; known || s.expired(r) {
+			continue
+		}
+		claimsQueues := r.kind == kindClaim && r.scope != ""
+		if claimsQueues || r.kind == kindScan {
 			scans[r.lease] = s.earliestScan(r.lease).last
 		}
 	}
