@@ -128,10 +128,15 @@ func DoctrineTables(spec *v1alpha1.MessagingInboxSpec, schema string) (excluded,
 func NamedTables(spec *v1alpha1.MessagingInboxSpec) (names []string) {
 	for i := range spec.Transports {
 		t := &spec.Transports[i]
-		if !namesTable(t) || hasOwnURL(t) || !canScan(t) || isInScannedTable(spec, t) {
+		namesInboxDatabaseTable := namesTable(t) && !hasOwnURL(t)
+		if !namesInboxDatabaseTable {
 			continue
 		}
-		if name := string(t.Observe.Table); !slices.Contains(names, name) {
+		if !canScan(t) || isInScannedTable(spec, t) {
+			continue
+		}
+		name := string(t.Observe.Table)
+		if !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}
