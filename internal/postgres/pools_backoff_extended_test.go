@@ -25,6 +25,12 @@ import (
 	"github.com/messaginginbox/operator/test/support/wait"
 )
 
+// bufferedConn is a connection whose input is read through a buffer.
+type bufferedConn struct {
+	io.Reader
+	io.Writer
+}
+
 // countingProxy forwards connections to a PostgreSQL address and counts the logins. It does not count
 // cancel requests, which the driver sends in the background after a timeout.
 func countingProxy(t *testing.T, address string) (string, *atomic.Int64) {
@@ -40,15 +46,7 @@ func countingProxy(t *testing.T, address string) (string, *atomic.Int64) {
 		if binary.BigEndian.Uint32(header[4:]) != cancelRequestCode {
 			logins.Add(1)
 		}
-		server, err := new(net.Dialer).DialContext(ctx, "tcp", address)
-		if err != nil {
-			return // the client reports the closed connection
-		}
-		go func() {
-			_, _ = io.Copy(server, input)
-			_ = server.Close()
-		}()
-		_, _ = io.Copy(client, server)
+		connect.Forward(ctx, bufferedConn{input, client}, address)
 	})).Or(t)
 	must.Cleanup(t, proxy.Stop)
 	return proxy.Address(), logins

@@ -38,7 +38,7 @@ func NewCounter(t testing.TB, serverURL string) *Counter {
 		c.mutex.Lock()
 		c.peak = max(c.peak, c.Open(t), 1)
 		c.mutex.Unlock()
-		forward(ctx, client, server)
+		Forward(ctx, client, server)
 	})).Or(t)
 	must.Cleanup(t, proxy.Stop)
 	parsed.Host = proxy.Address()
@@ -46,8 +46,8 @@ func NewCounter(t testing.TB, serverURL string) *Counter {
 	return c
 }
 
-// forward copies data in both directions until either side disconnects.
-func forward(ctx context.Context, client net.Conn, address string) {
+// Forward copies data in both directions until either side disconnects.
+func Forward(ctx context.Context, client io.ReadWriter, address string) {
 	server, err := new(net.Dialer).DialContext(ctx, "tcp", address)
 	if err != nil {
 		return // the client reports the closed connection
