@@ -14,7 +14,11 @@ import (
 
 // Limits bound the time and memory that a session may use. A zero field selects its default.
 type Limits struct {
-	ConnectTimeout           time.Duration // for each host; default 5 s. A shorter connect_timeout of the URL wins
+	// ConnectTimeout limits the login to each host, with all its addresses. Only a shorter
+	// connect_timeout of the URL wins. By default, each address gets the URL's connect_timeout, up
+	// to a minute, or 5 s if the URL has none.
+	ConnectTimeout time.Duration
+
 	StatementTimeout         time.Duration // default 10 s
 	LockTimeout              time.Duration // default 2 s
 	IdleInTransactionTimeout time.Duration // default 30 s
@@ -28,6 +32,16 @@ type Limits struct {
 	MaxResponse     int64         // bytes per response; default unlimited
 }
 
+const (
+	defaultConnectTimeout = 5 * time.Second
+	// maxConnectTimeout caps the URL's connect_timeout. It lets a database that scales to zero start.
+	maxConnectTimeout = time.Minute
+	// spareConnectTimeouts is how many timeouts an attempt may spend beyond one for each host. One
+	// silent address can take four: pgx tries it with and without TLS, and Connect repeats both if
+	// a pooler at the next address refuses the startup parameters.
+	spareConnectTimeouts = 4
+)
+
 // QueryTimeout is how long a command waits for the response to a short query. It exceeds the default
 // statement timeout, so it ends only a wait for a server or a proxy that has stopped answering.
 const QueryTimeout = 30 * time.Second
@@ -36,13 +50,16 @@ const QueryTimeout = 30 * time.Second
 // Catalog queries stay well below them. The response timeout covers servers that ignore
 // statement_timeout.
 func Short() Limits {
-	return Limits{ResponseTimeout: 15 * time.Second, MaxMessage: 1 << 20, MaxResponse: 4 << 20}
+	return Limits{
+		ConnectTimeout: defaultConnectTimeout, ResponseTimeout: 15 * time.Second,
+		MaxMessage: 1 << 20, MaxResponse: 4 << 20,
+	}
 }
 
-// withDefaults returns a copy in which unset limits have their defaults.
+// withDefaults returns a copy in which unset limits have their defaults. ConnectTimeout stays unset,
+// because its default depends on the URL.
 func (l Limits) withDefaults() Limits {
 	filled := l
-	filled.ConnectTimeout = positiveOr(l.ConnectTimeout, 5*time.Second)
 	filled.StatementTimeout = positiveOr(l.StatementTimeout, 10*time.Second)
 	filled.LockTimeout = positiveOr(l.LockTimeout, 2*time.Second)
 	filled.IdleInTransactionTimeout = positiveOr(l.IdleInTransactionTimeout, 30*time.Second)
@@ -161,7 +178,7 @@ func (c *Config) connConfig(limits Limits, pooler bool) *pgx.ConnConfig {
 	limits = limits.withDefaults()
 	config := c.pgx.Copy()
 	applyEgressLimits(&config.Config, c.options.Dialer, limits)
-	config.ConnectTimeout = c.timeoutPerHost(limits)
+	config.ConnectTimeout = c.ConnectTimeout(limits) // pgx applies it to each address
 	config.DefaultQueryExecMode = pgx.QueryExecModeExec
 	config.StatementCacheCapacity = 0
 	config.DescriptionCacheCapacity = 0
@@ -177,17 +194,23 @@ func (c *Config) connConfig(limits Limits, pooler bool) *pgx.ConnConfig {
 	return config
 }
 
-func (c *Config) timeoutPerHost(limits Limits) time.Duration {
-	timeout := limits.withDefaults().ConnectTimeout
-	if c.pgx.ConnectTimeout > 0 {
-		timeout = min(timeout, c.pgx.ConnectTimeout)
+// ConnectTimeout returns how long Connect waits for one address.
+func (c *Config) ConnectTimeout(limits Limits) time.Duration {
+	fromURL := c.pgx.ConnectTimeout
+	if fromURL <= 0 {
+		return positiveOr(limits.ConnectTimeout, defaultConnectTimeout)
 	}
-	return timeout
+	return min(fromURL, positiveOr(limits.ConnectTimeout, maxConnectTimeout))
 }
 
-// dialTimeout limits a whole connection attempt, including DNS and all hosts.
+// dialTimeout limits a whole connection attempt, including DNS and all hosts. It does not grow with
+// the number of addresses, which a DNS server controls.
 func (c *Config) dialTimeout(limits Limits) time.Duration {
-	return c.timeoutPerHost(limits) * time.Duration(len(c.hosts()))
+	timeouts := len(c.hosts())
+	if limits.ConnectTimeout <= 0 {
+		timeouts += spareConnectTimeouts
+	}
+	return c.ConnectTimeout(limits) * time.Duration(timeouts)
 }
 
 // featureNotSupported is the text with which RDS Proxy is reported to refuse a startup parameter. Its

@@ -7,19 +7,24 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"net"
 	"net/http/httptest"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/messaginginbox/operator/internal/egress"
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/tlscert"
 	"github.com/messaginginbox/operator/test/support/connect"
+	"github.com/messaginginbox/operator/test/support/dnstest"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/support/wait"
 )
 
 func TestConnect_SetsSessionLimits(t *testing.T) {
@@ -102,6 +107,27 @@ func TestConnect_ClassifiesFailures(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestConnect_GetsPastSilentAddress(t *testing.T) {
+	s := pgtest.Shared(t)
+	port := strconv.Itoa(s.Port())
+	silent := must.Get(new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.2:"+port)).Or(t)
+	must.Cleanup(t, silent.Close)
+	dnstest.Use(t, egress.Policy{}, map[string]string{"db.test": "127.0.0.2,127.0.0.1"})
+	must.EqualList(t, must.Get(egress.Dialer{}.Lookup(t.Context(), "db.test.")).Or(t), []string{"127.0.0.2", "127.0.0.1"})
+	// With sslmode=prefer and a server without TLS, pgx tries the silent address twice.
+	c := connect.Config(t, "postgresql://postgres:"+s.Password()+"@db.test.:"+port+"/postgres?connect_timeout=1")
+
+	// On a busy machine the working address can time out too, so the test repeats each attempt.
+	wait.Until(t, "a connection", func() bool {
+		conn, err := c.Connect(t.Context(), postgres.Limits{})
+		return err == nil && conn.Close(t.Context()) == nil
+	})
+	wait.Until(t, "a pool", func() bool {
+		_, err := newPools(t, postgres.PoolOptions{}).Await(t.Context(), "a", c)
+		return err == nil
+	})
 }
 
 func TestConnect_EnforcesSSLMode(t *testing.T) {

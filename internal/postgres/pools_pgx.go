@@ -82,7 +82,7 @@ func (h poolHooks) prepareConn(ctx context.Context, conn *pgx.Conn) (bool, error
 // when the server restarts.
 func (h poolHooks) ping(ctx context.Context, conn *pgx.Conn, isNew bool) error {
 	p := h.pools
-	ctx, cancel := context.WithTimeout(ctx, h.config.timeoutPerHost(p.options.Limits))
+	ctx, cancel := context.WithTimeout(ctx, h.config.ConnectTimeout(p.options.Limits))
 	defer cancel()
 	if !isNew {
 		return conn.Ping(ctx)

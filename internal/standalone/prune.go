@@ -157,7 +157,9 @@ func (p Pruning) PublishLease(ctx context.Context, env runconfig.Env) error {
 	if err != nil {
 		return err
 	}
-	connection, err := config.Connect(ctx, postgres.Short())
+	limits := postgres.Short()
+	limits.ConnectTimeout = 0 // Unlike the manager, a run honors a longer connect_timeout.
+	connection, err := config.Connect(ctx, limits)
 	if err != nil {
 		return err
 	}

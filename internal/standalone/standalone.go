@@ -128,7 +128,7 @@ func probeTransports(ctx context.Context, o *observe.Observer, env runconfig.Env
 	targets, results := observe.ProbeTargets(&o.Inbox.Spec,
 		func(queue runconfig.Queue) (probe.Target, error) { return env.Target(queue, o.Contract.Schema, pools) })
 	for _, target := range targets {
-		seen, err := probe.Probe(ctx, target)
+		seen, err := probe.ConnectAndProbe(ctx, target)
 		results = append(results, probe.NewResult(target, seen, err, time.Now()))
 	}
 	return results

@@ -51,6 +51,16 @@ func (t Target) Open(ctx context.Context) (*pgxpool.Pool, error) {
 	return t.database.pools.Await(ctx, t.database.owner, t.database.config)
 }
 
+// Connect is Open for a caller that the target's timeout does not limit. It returns a connect timeout
+// as a *Failure, so that Explain does not attribute it to the target's timeout.
+func (t Target) Connect(ctx context.Context) (*pgxpool.Pool, error) {
+	pool, err := t.Open(ctx)
+	if ctx.Err() == nil && errors.Is(err, context.DeadlineExceeded) {
+		return nil, failed(ReasonNoAnswer, "%s", postgres.Classify(err).Message)
+	}
+	return pool, err
+}
+
 // DoctrineTable returns the table and queue name of a Doctrine transport. The table is
 // schema-qualified if it was declared that way.
 func (t Target) DoctrineTable() (table pgx.Identifier, queueName string) {

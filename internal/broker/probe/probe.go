@@ -29,6 +29,17 @@ func Probe(ctx context.Context, target Target) (queuestate.Observation, error) {
 	return seen, nil
 }
 
+// ConnectAndProbe is like Probe, but starts the target's timeout only once its database is connected.
+// The CLI uses it, because it waits for a connection longer than a probe may take.
+func ConnectAndProbe(ctx context.Context, target Target) (queuestate.Observation, error) {
+	if target.database != nil {
+		if _, err := target.Connect(ctx); err != nil {
+			return queuestate.Observation{}, Explain(target, err)
+		}
+	}
+	return Probe(ctx, target)
+}
+
 // NewResult combines the return values of a probe that ended at the given time.
 func NewResult(target Target, seen queuestate.Observation, err error, at time.Time) queuestate.Result {
 	result := queuestate.Result{Transport: target.Transport, Declared: target.Declared(), Settings: seen.Settings, At: at}

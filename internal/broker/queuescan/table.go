@@ -54,7 +54,7 @@ SELECT EXISTS (SELECT FROM pg_catalog.pg_attribute WHERE attrelid = $1::text::re
 // scanTable reads all queues of a Doctrine table in a single snapshot, so it cannot miss a message
 // that moves from one queue to another during the scan.
 func scanTable(ctx context.Context, target probe.Target, details bool, visit func(Message) error) (queuestate.Source, error) {
-	pool, err := target.Open(ctx)
+	pool, err := target.Connect(ctx)
 	if err != nil {
 		return queuestate.Source{}, err
 	}

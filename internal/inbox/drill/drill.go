@@ -25,10 +25,16 @@ const TransportName = "messaginginbox.drill"
 
 // Limits of a drill.
 const (
-	// MaxDuration limits a whole drill.
-	MaxDuration = 2 * time.Minute
-	// cleanupDuration limits the removal of committed records.
+	// checksDuration limits a whole drill, apart from the time to connect.
+	checksDuration = 2 * time.Minute
+	// cleanupDuration limits the removal of committed records, apart from the time to connect.
 	cleanupDuration = 10 * time.Second
+)
+
+// The numbers of connections that a drill opens.
+const (
+	inboxConnections   = 4 // the cleaner, the lock's holder and two workers
+	handlerConnections = 3 // the comparison with the inbox's database and two workers
 )
 
 // limits returns the settings for each transaction of a drill.
@@ -58,12 +64,21 @@ type Options struct {
 	ResponseTimeout time.Duration
 }
 
+// maxDuration limits a whole drill. It leaves each connection its connect timeout.
+func (o Options) maxDuration() time.Duration {
+	connecting := inboxConnections * o.Inbox.ConnectTimeout(limits())
+	for _, handler := range o.Handlers {
+		connecting += handlerConnections * handler.ConnectTimeout(limits())
+	}
+	return connecting + checksDuration
+}
+
 // Run performs a drill and returns its report. If ctx is canceled, the drill stops but still deletes
 // its committed records.
 func Run(ctx context.Context, o Options) Report {
 	started := time.Now()
 	r := &run{options: o}
-	bounded, cancel := context.WithTimeout(ctx, MaxDuration)
+	bounded, cancel := context.WithTimeout(ctx, o.maxDuration())
 	defer cancel()
 	r.report.conclude(r.run(bounded))
 	r.report.DurationSeconds = time.Since(started).Seconds()
@@ -105,7 +120,7 @@ func (r *run) runLocked(ctx context.Context) error {
 		return err
 	}
 	defer closeQuietly(ctx, holder) // this also releases the lock
-	if r.lockTx, err = takeLock(ctx, holder, r.table); err != nil {
+	if r.lockTx, err = takeLock(ctx, holder, r.table, r.options.maxDuration()); err != nil {
 		return err
 	}
 	if r.report.LeftoversRemoved, err = r.cleanUp(ctx); err != nil {

@@ -28,13 +28,13 @@ func (t table) lockKey() int32 { return int32(t.oid) } // #nosec G115 -- differe
 
 // takeLock excludes other drills of the table until the returned transaction ends. The lock is
 // transaction-scoped so that it works through a pooler.
-func takeLock(ctx context.Context, holder *pgx.Conn, t table) (pgx.Tx, error) {
+func takeLock(ctx context.Context, holder *pgx.Conn, t table, maxDuration time.Duration) (pgx.Tx, error) {
 	tx, err := holder.BeginTx(ctx, pgx.TxOptions{IsoLevel: pgx.ReadCommitted})
 	if err != nil {
 		return nil, err
 	}
 	bounds := limits()
-	bounds.IdleInTransactionTimeout = MaxDuration + time.Minute // idling is harmless: it holds no snapshot or row lock
+	bounds.IdleInTransactionTimeout = maxDuration + time.Minute // idling is harmless: it holds no snapshot or row lock
 	if err := bounds.ApplyLocal(ctx, tx); err != nil {
 		return nil, err
 	}
@@ -103,7 +103,8 @@ func (r *run) finalCleanUp(ctx context.Context) error {
 	if !r.dirty {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupDuration)
+	reconnecting := r.options.Inbox.ConnectTimeout(limits())
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), reconnecting+cleanupDuration)
 	defer cancel()
 	for {
 		err := r.reconnectAndCleanUp(ctx)

@@ -19,7 +19,8 @@ const ResolvConf = "nameserver 10.96.0.10\n" +
 	"search manager.svc.cluster.local svc.cluster.local cluster.local node.test\noptions ndots:5\n"
 
 // Use installs policy, for the duration of the test, as in a pod with ResolvConf. records maps names
-// to IPv4 addresses; any other value makes the server fail. The test must not be parallel.
+// to IPv4 addresses, separated by commas; any other value makes the server fail. The test must not be
+// parallel.
 func Use(t *testing.T, policy egress.Policy, records map[string]string) {
 	t.Helper()
 	server := must.Get(new(net.ListenConfig).ListenPacket(t.Context(), "udp", "127.0.0.1:0")).Or(t)
@@ -48,20 +49,32 @@ func serve(server net.PacketConn, records map[string]string) {
 		question := message.Questions[0]
 		message.Response, message.Authoritative, message.Additionals = true, true, nil
 		record, exists := records[strings.TrimSuffix(question.Name.String(), ".")]
-		address, err := netip.ParseAddr(record)
+		answers, err := addressRecords(question, record)
 		switch {
 		case !exists:
 			message.RCode = dnsmessage.RCodeNameError
 		case err != nil:
 			message.RCode = dnsmessage.RCodeServerFailure
 		case question.Type == dnsmessage.TypeA:
-			message.Answers = []dnsmessage.Resource{{
-				Header: dnsmessage.ResourceHeader{Name: question.Name, Class: question.Class},
-				Body:   &dnsmessage.AResource{A: address.As4()},
-			}}
+			message.Answers = answers
 		}
 		if packed, packErr := message.Pack(); packErr == nil {
 			_, _ = server.WriteTo(packed, client) // the client retries
 		}
 	}
+}
+
+func addressRecords(question dnsmessage.Question, addresses string) ([]dnsmessage.Resource, error) {
+	var records []dnsmessage.Resource
+	for text := range strings.SplitSeq(addresses, ",") {
+		address, err := netip.ParseAddr(text)
+		if err != nil {
+			return nil, err
+		}
+		records = append(records, dnsmessage.Resource{
+			Header: dnsmessage.ResourceHeader{Name: question.Name, Class: question.Class},
+			Body:   &dnsmessage.AResource{A: address.As4()},
+		})
+	}
+	return records, nil
 }
