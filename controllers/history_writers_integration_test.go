@@ -181,7 +181,7 @@ func (s *installation) runOperator(w *writer) bool {
 	if w.server != nil { // Stands for a Secret of the same name in the writer's own cluster.
 		putSecretValues(s.t, s.inbox.Namespace, "redis", map[string]string{"url": w.server.url})
 	}
-	s.probe()
+	s.probe(s.t)
 	s.step(s.t)
 	if !s.state().PruneJobs.Active() {
 		return false

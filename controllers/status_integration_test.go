@@ -154,7 +154,7 @@ func TestStatus_OutageIsWrittenOnce(t *testing.T) {
 	s.mustBe(t, v1alpha1.ConditionDatabaseReachable, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
 }
 
-// The header, the spec and the conditions take 90 of the lines.
+// The header, the spec and the conditions take 100 of the lines.
 func TestStatus_OfHealthyResourceIsShortAndCurrent(t *testing.T) {
 	t.Parallel()
 	readme := must.Get(os.ReadFile("../README.md")).Or(t)
@@ -171,6 +171,7 @@ func TestStatus_OfHealthyResourceIsShortAndCurrent(t *testing.T) {
 		VALUES ('{"message_id": "24"}', '{}', 'failed', now() - interval '1 day')`)
 	s.now = time.Now()
 	s.step(t)
+	s.probe(t)
 	s.runJob(t)
 	must.Contain(t, s.inbox.Status.Pruning.LastRun.Message, "on hold")
 
@@ -181,7 +182,7 @@ func TestStatus_OfHealthyResourceIsShortAndCurrent(t *testing.T) {
 	text := s.kubectl(t, "describe", "inbox")
 	lines := strings.Count(text, "\n")
 	t.Logf("%d lines:\n%s", lines, text)
-	must.Equal(t, lines <= 130, true, "the output is short")
+	must.Equal(t, lines <= 140, true, "the output is short")
 	_, status, _ := strings.Cut(text, "\nStatus:\n")
 	status, _, _ = strings.Cut(status, "Working State:") // which comes last
 	must.Contain(t, status, "Last Scan:", "Window:")

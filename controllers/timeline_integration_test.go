@@ -17,7 +17,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/broker/probe"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
@@ -193,7 +192,7 @@ func (l *timeline) mustHaveRequiredRecords(after string) {
 // operate reconciles, and executes the pruning Job if one is due.
 func (l *timeline) operate() {
 	l.t.Helper()
-	l.probe()
+	l.probe(l.t)
 	l.reconcile()
 	if l.deleted = 0; !l.state().PruneJobs.Active() {
 		return
@@ -205,19 +204,6 @@ func (l *timeline) operate() {
 	l.mustHaveRequiredRecords("the pruning run")
 	l.finishJob(l.t, job, 0, &report)
 	l.reconcile()
-}
-
-// probe replaces the results of the observed transports with current ones.
-func (l *timeline) probe() {
-	l.t.Helper()
-	if !slices.ContainsFunc(l.inbox.Spec.Transports, func(t v1alpha1.Transport) bool { return t.Observe != nil }) {
-		return
-	}
-	now, probed := l.now, make(chan string, 1)
-	l.observer = probe.NewObserver(observeInterval, func() time.Time { return now }, func(owner string) { probed <- owner })
-	l.t.Cleanup(l.observer.Close)
-	l.step(l.t) // starts the probe
-	<-probed
 }
 
 func (l *timeline) reconcile() {
