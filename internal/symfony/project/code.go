@@ -163,8 +163,10 @@ func (s *codeSearch) skipUnreadable(name string, err error) {
 }
 
 var (
-	commentLine = regexp.MustCompile(`^\s*(//|/?\*|#[^[])`)
-	importLine  = regexp.MustCompile(`^\s*use\s`)
+	// closedComment is a comment that ends within its line, so that code can follow it.
+	closedComment = regexp.MustCompile(`^\s*/?\*.*?\*/`)
+	commentLine   = regexp.MustCompile(`^\s*(//|/?\*|#[^[])`)
+	importLine    = regexp.MustCompile(`^\s*use\s`)
 )
 
 // lineOfUse returns the number of the first line that uses a class, or 0. An import counts only if no
@@ -178,10 +180,11 @@ func lineOfUse(content []byte, class string) int {
 	imported := 0
 	for line := range bytes.Lines(content) {
 		number++
-		if !name.Match(line) || commentLine.Match(line) {
+		code := closedComment.ReplaceAll(line, nil)
+		if !name.Match(code) || commentLine.Match(code) {
 			continue
 		}
-		if !importLine.Match(line) {
+		if !importLine.Match(code) {
 			return number
 		}
 		imported = number

@@ -21,6 +21,7 @@ func TestLineOfUse_PrefersUseToImport(t *testing.T) {
 		"<?php\nuse A\\Stamp as S;\nnew S;":      2,
 		"new \\A\\Stamp(); // \xe9 is Latin-1":   1,
 		"#[With(Stamp::class)]":                  1,
+		"/** @internal */ new Stamp;":            1,
 		"new MyStamp; new Stamps;":               0,
 		"// Stamp\n# Stamp\n/* Stamp\n * Stamp":  0,
 		"use A\\Stamp;\n/** Stamp */\nnew Stamp": 3,
