@@ -46,7 +46,7 @@ of 7 days.
 
 --list prints a verdict for each failed message instead: handled, not-handled, unknown, no-id or
 unreadable. Before you retry a message, read the explanation below the list. For the details, see
-docs/guides/audit.md.
+docs/guides/audit.md in the repository.
 
 Exit code 0: nothing is at risk, or the list is complete. 1: a message is at risk (not with --list),
 or a table or queue could not be read.`

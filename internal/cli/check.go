@@ -274,6 +274,9 @@ func readManifests(files []string) ([]*v1alpha1.MessagingInbox, error) {
 	if len(files) == 0 {
 		return nil, errors.New("name at least one manifest with -f FILE")
 	}
+	if slices.Contains(files, "") {
+		return nil, errors.New("the name of a manifest is empty; name a file with -f")
+	}
 	var (
 		inboxes []*v1alpha1.MessagingInbox
 		errs    []error

@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/manifest"
 	"github.com/messaginginbox/operator/internal/symfony/importer"
 	"github.com/messaginginbox/operator/internal/symfony/lint"
 	"github.com/messaginginbox/operator/internal/symfony/messenger"
@@ -26,8 +25,8 @@ the only option that runs application code. Or pass the output of "bin/console d
 
 // symfonyFlags selects the input of import and lint.
 type symfonyFlags struct {
-	input    project.Input
-	manifest string
+	input     project.Input
+	manifests []string
 }
 
 func (f *symfonyFlags) add(command *cobra.Command) {
@@ -40,16 +39,16 @@ func (f *symfonyFlags) add(command *cobra.Command) {
 }
 
 func (f *symfonyFlags) load(command *cobra.Command, files []string) (*messenger.Configuration, []*v1alpha1.MessagingInbox, error) {
-	if f.manifest == "-" && slices.Contains(files, "-") {
+	if slices.Contains(f.manifests, "-") && slices.Contains(files, "-") {
 		return nil, nil, errors.New("the configuration and the manifest cannot both be standard input")
 	}
 	f.input.Files = files
 	f.input.Stdin = command.InOrStdin()
 	config, err := project.Load(command.Context(), f.input)
-	if err != nil || f.manifest == "" {
+	if err != nil || len(f.manifests) == 0 {
 		return config, nil, err
 	}
-	resources, err := manifest.Read(f.manifest)
+	resources, err := readManifests(f.manifests)
 	return config, resources, err
 }
 
@@ -136,14 +135,14 @@ annotation ` + importer.KeepAnnotation + `, separated by commas.` + symfonyInput
 				return err
 			}
 			// This is no finding, because --strict must pass if production uses the same values.
-			if warning := config.AssumedWarning(); warning != "" && flags.manifest != "" {
+			if warning := config.AssumedWarning(); warning != "" && len(flags.manifests) > 0 {
 				command.PrintErrln(warning)
 			}
 			return printLintReport(command.OutOrStdout(), report, format, strict)
 		},
 	}
 	flags.add(command)
-	command.Flags().StringVarP(&flags.manifest, "filename", "f", "", "MessagingInbox manifest of the application")
+	command.Flags().StringArrayVarP(&flags.manifests, "filename", "f", nil, "a manifest to compare; may be repeated")
 	command.Flags().StringVarP(&format, "output", "o", outputText, "output format: text or json")
 	command.Flags().StringSliceVar(&ignore, "ignore", nil, "rules to skip, separated by commas")
 	command.Flags().BoolVar(&strict, "strict", false, "also fail on notes, which mark skipped checks")
