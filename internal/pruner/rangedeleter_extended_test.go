@@ -66,7 +66,7 @@ func TestPrune_DeletesManyTiesAtLinearCost(t *testing.T) {
 	}
 }
 
-// More ties survive the DELETE than one listing holds. The scan must still reach the others.
+// More ties survive the DELETE than one listing holds. Deletion must still reach the others.
 func TestPrune_GetsPastTiesThatATriggerKeeps(t *testing.T) {
 	t.Parallel()
 	i := newInbox(t)

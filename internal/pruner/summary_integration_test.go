@@ -93,7 +93,7 @@ func TestPrune_OldestIncludesRecordsKeptByTrigger(t *testing.T) {
 	}
 }
 
-func TestPrune_OldestIncludesScannedRangeAtTimeLimit(t *testing.T) {
+func TestPrune_OldestIncludesProcessedRangeAtTimeLimit(t *testing.T) {
 	t.Parallel()
 	i := newInboxOf(t, defaultContract, "timestamp")
 	i.exec(`INSERT INTO messenger_inbox

@@ -10,10 +10,10 @@ import (
 const (
 	// maxLeft is where the count of leftover records stops.
 	maxLeft = 10_000
-	// maxRecountCost limits countLeftovers, which looks for expired records that survived deletion. If
-	// the run deleted more records than this, it is skipped, unless the table has a trigger that can
-	// cancel deletions. It reads past the deleted records, in about a quarter of the time of the deletion.
-	maxRecountCost = 100_000
+	// maxDeletedForRecount limits countLeftovers, which looks for expired records that survived deletion.
+	// If the run deleted more records than this, the count is skipped, unless the table has a trigger that
+	// can cancel deletions. The count reads past the deleted records, in about a quarter of the deletion's time.
+	maxDeletedForRecount = 100_000
 )
 
 // deleteTriggersSQL names up to five triggers of the table and its partitions that can cancel the
@@ -68,7 +68,7 @@ func (r *run) checkLeftovers(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("read the triggers of %s: %w", r.table.name, err)
 	}
-	if len(triggers) == 0 && r.report.RowsDeleted > maxRecountCost {
+	if len(triggers) == 0 && r.report.RowsDeleted > maxDeletedForRecount {
 		return nil
 	}
 	left, err := r.countLeftovers(ctx)

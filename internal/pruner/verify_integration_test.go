@@ -68,7 +68,7 @@ func TestPrune_AcceptsTriggerThatReturnsOld(t *testing.T) {
 	i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 500)
 }
 
-func TestPrune_ReportsRecordsInsertedBehindScan(t *testing.T) {
+func TestPrune_ReportsRecordsInsertedIntoDeletedRange(t *testing.T) {
 	t.Parallel()
 	i := newInboxOf(t, defaultContract, "timestamp")
 	i.exec(`INSERT INTO messenger_inbox
