@@ -228,10 +228,11 @@ func (r *Resource) trackKept(required time.Duration, now time.Time) {
 	r.setKeptAge(r.keptAge(required), now)
 }
 
-// keptAge returns the age up to which Symfony keeps the records that this spec or an earlier one requires.
+// keptAge returns the age up to which Symfony keeps the records that this spec or State.Previous
+// requires. State.Reverted does not count, because it causes no warning.
 func (r *Resource) keptAge(required time.Duration) time.Duration {
-	requiredByAnySpec := r.State.Previous.atLeast(redelivery.RoundUp(required))
-	return min(requiredByAnySpec, r.Spec.Retention.ApplicationPeriod.Duration())
+	requiredOrPrevious := r.State.Previous.atLeast(redelivery.RoundUp(required))
+	return min(requiredOrPrevious, r.Spec.Retention.ApplicationPeriod.Duration())
 }
 
 // recordLoweredApplicationPeriod notes in State.Previous that Symfony will no longer keep records

@@ -14,9 +14,10 @@ import (
 
 // Limits bound the time and memory that a session may use. A zero field selects its default.
 type Limits struct {
-	// ConnectTimeout limits the login to each host, with all its addresses. Only a shorter
-	// connect_timeout of the URL wins. By default, each address gets the URL's connect_timeout, up
-	// to a minute, or 5 s if the URL has none.
+	// ConnectTimeout, if set, limits the login to each host with all its addresses, and the URL's
+	// connect_timeout can only shorten it. The manager sets it.
+	//
+	// If zero, each address gets the URL's connect_timeout, up to a minute, or 5 s if the URL has none.
 	ConnectTimeout time.Duration
 
 	StatementTimeout         time.Duration // default 10 s
@@ -207,7 +208,7 @@ func (c *Config) ConnectTimeout(limits Limits) time.Duration {
 // the number of addresses, which a DNS server controls.
 func (c *Config) dialTimeout(limits Limits) time.Duration {
 	timeouts := len(c.hosts())
-	if limits.ConnectTimeout <= 0 {
+	if timesEachAddress := limits.ConnectTimeout <= 0; timesEachAddress {
 		timeouts += spareConnectTimeouts
 	}
 	return c.ConnectTimeout(limits) * time.Duration(timeouts)

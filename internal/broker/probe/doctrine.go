@@ -51,8 +51,8 @@ func (t Target) Open(ctx context.Context) (*pgxpool.Pool, error) {
 	return t.database.pools.Await(ctx, t.database.owner, t.database.config)
 }
 
-// Connect is Open for a caller that the target's timeout does not limit. It returns a connect timeout
-// as a *Failure, so that Explain does not attribute it to the target's timeout.
+// Connect is like Open, but returns a connect timeout as a *Failure. Use it if ctx does not have the
+// target's timeout, which Explain would otherwise name as the cause.
 func (t Target) Connect(ctx context.Context) (*pgxpool.Pool, error) {
 	pool, err := t.Open(ctx)
 	if ctx.Err() == nil && errors.Is(err, context.DeadlineExceeded) {

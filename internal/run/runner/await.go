@@ -16,8 +16,8 @@ const connectInterval = 500 * time.Millisecond
 
 // AwaitDatabase waits up to limit while the database is unreachable, as it is until the mesh proxy
 // of a new pod has started. Any other failure, such as a wrong password, ends the wait. The run that
-// follows reports the failure. limit can end an attempt early, because the run connects again with its
-// whole connect timeout. The first retry is announced on out.
+// follows reports the failure. limit may cut an attempt short. That is harmless, because the run
+// connects again. The first retry is announced on out.
 func AwaitDatabase(ctx context.Context, env runconfig.Connections, limit time.Duration, out io.Writer) {
 	if limit <= 0 {
 		return
