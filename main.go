@@ -4,6 +4,7 @@ package main
 
 import (
 	"os"
+	"slices"
 
 	"github.com/messaginginbox/operator/internal/cli"
 	"github.com/messaginginbox/operator/internal/operator"
@@ -19,8 +20,8 @@ func main() {
 // isOperatorCommand reports whether the arguments start the manager or a Job. These must not run
 // under cli.Main, whose error messages can contain row data.
 func isOperatorCommand(arguments []string) bool {
-	command, _, err := operator.NewCommand().Find(arguments)
+	command, rest, err := operator.NewCommand().Find(arguments)
 	// The CLI prints every help, because it wraps the lines.
-	onlyAsksForHelp := len(arguments) == 2 && (arguments[1] == "--help" || arguments[1] == "-h")
+	onlyAsksForHelp := slices.Equal(rest, []string{"--help"}) || slices.Equal(rest, []string{"-h"})
 	return err == nil && command.HasParent() && !onlyAsksForHelp
 }
