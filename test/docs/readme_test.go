@@ -114,7 +114,7 @@ func TestReadme_QuotesRefusalOfShortRetention(t *testing.T) {
 func TestReadme_StepsFitOrdinaryApplication(t *testing.T) {
 	t.Parallel()
 	dir := readmeApplication(t)
-	configFile := filepath.Join(dir, "config/packages/messenger.yaml")
+	configFile := filepath.Join(dir, "config", "packages", "messenger.yaml")
 	config := strings.NewReplacer(
 		"      async:\n", "      sync: 'sync://'\n      async:\n",
 		"        inbox:", "        retry_strategy: {max_retries: 5}\n        inbox:",
@@ -122,7 +122,7 @@ func TestReadme_StepsFitOrdinaryApplication(t *testing.T) {
 	must.Succeed(t, os.WriteFile(configFile, []byte(config), 0o600))
 	const handler = "<?php\n\nfinal class Indexer implements BatchHandlerInterface {}\n"
 	must.Succeed(t, os.MkdirAll(filepath.Join(dir, "src"), 0o700))
-	must.Succeed(t, os.WriteFile(filepath.Join(dir, "src/Indexer.php"), []byte(handler), 0o600))
+	must.Succeed(t, os.WriteFile(filepath.Join(dir, "src", "Indexer.php"), []byte(handler), 0o600))
 
 	importer, linter := importAndLint(t)
 	terminal := newShell(t, dir)

@@ -7,7 +7,8 @@ repos:
     entry: inbox lint -f deploy/inbox.yaml
     language: system
     pass_filenames: false
-    files: ^(config/|\.env|deploy/inbox\.yaml)
+    verbose: true # shows warnings, which do not fail the hook
+    files: ^(config/|src/|\.env|deploy/inbox\.yaml)
   - id: inbox-check
     name: the resource would be Ready
     entry: inbox check -f deploy/inbox.yaml
