@@ -195,6 +195,7 @@ func TestAudit_CountsFailedMessagesWithoutInbox(t *testing.T) {
 	t.Parallel()
 	url := newDatabase(t, symfony.MessagesTable, `INSERT INTO messenger_messages (headers, body, queue_name)
 		SELECT '{}', '{}', unnest(ARRAY['failed', 'failed', 'default'])`)
-	finish(t, command(url, "audit"), nil).must(t, exitFailure, "the inbox is not enabled in database \"t_", "Failed messages that wait: 2. If")
+	finish(t, command(url, "audit"), nil).must(t, exitFailure,
+		"the inbox is not enabled in database \"t_", "Failed messages that wait: 2. If", "run the migration")
 	finish(t, command(pgtest.NewRole(t, url).URL, "audit"), nil).must(t, exitFailure, "wait: 0. The count is incomplete")
 }
