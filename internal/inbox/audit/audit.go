@@ -209,7 +209,8 @@ func (a *auditor) explainMissingTable(ctx context.Context, config *postgres.Conf
 		count += ". The count is incomplete: " + display.OneLine(strings.Join(a.report.Problems, "; "))
 	}
 	return fmt.Errorf("the inbox is not enabled in database %q: %w. %s. "+
-		"If both names are right, enable the inbox (Symfony 8.2) and run the migration that creates its table",
+		"If the database and --table are right, "+
+		"enable the inbox (Symfony 8.2) and run the migration that creates its table",
 		a.conn.Config().Database, missing, count)
 }
 
