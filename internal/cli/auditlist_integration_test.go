@@ -175,15 +175,18 @@ func TestAuditList_UsesManifest(t *testing.T) {
 		c.Env = append(c.Env, "INBOX_QUEUE_FAILED_URL="+queueURL)
 		return finish(t, c, nil)
 	}
-	for retention, want := range map[string]audit.Verdict{
-		"period: 720h, applicationPeriod: Never": audit.NotHandled,
-		"period: 720h, applicationPeriod: 168h":  audit.Unknown,
-		"period: 168h, applicationPeriod: Never": audit.Unknown,
+	// The older message is unknown under every declaration, because Symfony may really keep seven days.
+	for retention, wantExpiry := range map[string]string{
+		"applicationPeriod: 365d":               "2020-12-31 03:00:00",
+		"period: 720h, applicationPeriod: 365d": "2020-01-31 09:00:00",
+		"period: 720h, applicationPeriod: 168h": "2020-01-08 09:00:00",
 	} {
 		entries := decode[auditListJSON](t, list(retention, broker.URL()).must(t, exitDone).stdout).Messages
-		mustHaveVerdicts(t, entries, audit.NotHandled, want, audit.Handled, audit.Unknown)
-		must.Equal(t, entries[2].RecordExpires.Hour(), 9, "hour in UTC")
+		mustHaveVerdicts(t, entries, audit.NotHandled, audit.Unknown, audit.Handled, audit.Unknown)
+		must.Equal(t, entries[2].RecordExpires.Format(time.DateTime), wantExpiry, retention)
 	}
+	entries := decode[auditListJSON](t, list("period: 1h", broker.URL()).must(t, exitDone).stdout).Messages
+	mustHaveVerdicts(t, entries, audit.Unknown, audit.Unknown, audit.Handled, audit.Unknown)
 	list("", "").must(t, exitFailure, "list is incomplete", "INBOX_QUEUE_FAILED_URL")
 }
 

@@ -400,7 +400,7 @@ func (a *auditor) count(m queuescan.Message, handled time.Time) {
 		if m.FailedIn != "" { // These times restart at each retry.
 			since = earliest(since, idTime(m.ID))
 		}
-		if !since.IsZero() && r.predatesRecords(since, a.options.Retention) {
+		if !since.IsZero() && r.predatesRecords(since, certainRetention(a.options.Retention)) {
 			r.OlderThanRecords++
 		}
 	case a.isRenewed(m.Source) && r.Time.Sub(handled) < a.options.Retention:

@@ -7,6 +7,7 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
+	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
 // clockSkew is the tolerated difference between the clocks of senders, workers and the database.
@@ -85,8 +86,8 @@ func evaluate(m queuescan.Message, e evidence) Finding {
 	// that is younger than its row does not.
 	case sent.IsZero(), sent.Sub(earliest(e.now, m.Created)) > clockSkew:
 		return unknown("The id does not show when the message was first sent, so its record may have expired.")
-	case !e.renewed && e.now.Sub(sent) >= e.retention-clockSkew:
-		return unknown("The message is older than the retention, so its record may have been deleted.")
+	case !e.renewed && e.now.Sub(sent) >= certainRetention(e.retention)-clockSkew:
+		return unknown("The message is older than the retention or than seven days, so its record may have been deleted.")
 	// An older record shows that the inbox was in use when the message was sent, and has not been
 	// emptied or purged that far since. Renewal cannot fake this, because it makes records younger.
 	// A transport without any record may have been emptied since the last scan.
@@ -99,6 +100,12 @@ func evaluate(m queuescan.Message, e evidence) Finding {
 			"so its record may have been deleted.")
 	}
 	return Finding{Verdict: NotHandled}
+}
+
+// certainRetention returns the age below which a missing record was not deleted. A longer retention is
+// only declared, and Symfony may still have its default.
+func certainRetention(declared time.Duration) time.Duration {
+	return min(declared, redelivery.DefaultInboxRetention)
 }
 
 // idTime returns the time in a UUIDv7, or the zero time for any other id. It requires the hyphens,

@@ -45,6 +45,7 @@ func TestEvaluate_RequiresEvidence(t *testing.T) {
 		"id younger than row":  {func(i *input) { i.Created = sent.Add(-time.Hour) }, Unknown, "first sent"},
 		"id from the future":   {func(i *input) { i.now = sent.Add(-time.Hour) }, Unknown, "first sent"},
 		"old, retried today":   {func(i *input) { i.ID = symfony.UUIDv7(now.Add(-8 * day)) }, Unknown, "retention"},
+		"declared retention":   {func(i *input) { i.retention, i.ID = 30*day, symfony.UUIDv7(now.Add(-20*day)) }, Unknown, "seven days"},
 		"about to expire":      {func(i *input) { i.retention = 2*day + time.Minute }, Unknown, "retention"},
 		"transport unrecorded": {func(i *input) { i.oldest = time.Time{} }, Unknown, "off or emptied"},
 		"emptied since":        {func(i *input) { i.oldest = sent.Add(time.Hour) }, Unknown, "off or emptied"},
