@@ -40,13 +40,31 @@ func TestYear_NeedsNoManualStep(t *testing.T) {
 			must.Equal(l.t, l.collected, 0, "records that Symfony deleted")
 			must.Equal(l.t, l.inbox.Status.Retention.PruneAfter.Duration, 162*time.Hour)
 		}},
-		"a long window postpones the default period": {allDefaults, func(l *timeline) {
+		"the default period follows a longer applicationPeriod": {allDefaults, func(l *timeline) {
 			l.symfonyRetention, l.stride = 720*time.Hour, 3*day
 			l.sql("DROP TABLE messenger_messages") // An undeclared table would add a hold.
 			l.deploy(strings.Replace(withNewsletter, "period: 402h, applicationPeriod: 402h", "applicationPeriod: 720h", 1))
 			l.handle("newsletter", "january", l.now, 336*time.Hour)
-			must.Equal(l.t, l.pass(12*day), 0, "records pruned within the window")
-			l.mustPruneWithin(6 * day)
+			must.Equal(l.t, l.pass(24*day), 0, "records pruned before they are 28 days old")
+			l.mustPruneWithin(3 * day)
+		}},
+		"a year is declared, but Symfony still deletes after a week": {allDefaults, func(l *timeline) {
+			l.deploy(allDefaults + "\n  retention: {applicationPeriod: 365d}")
+			l.passUntil(5*day, v1alpha1.ReasonForeignPurge)
+			must.Contain(l.t, l.inbox.Status.Warnings[0].Message, "should last 8754h", "inbox.retention on every worker")
+
+			l.symfonyRetention, l.stride = 365*day, 2*day
+			l.passUntil(4 * day)
+		}},
+		"a period is added and removed again": {allDefaults, func(l *timeline) {
+			const year = allDefaults + "\n  retention: {applicationPeriod: 365d"
+			l.symfonyRetention, l.stride = 365*day, 2*day
+			l.deploy(year + "}")
+			must.Equal(l.t, l.pass(8*day), 0, "records pruned without a period")
+			l.deploy(year + ", period: 168h}")
+			l.mustPruneWithin(l.stride)
+			l.deploy(year + "}")
+			must.Equal(l.t, l.pass(4*day), 0, "records pruned after the period was removed")
 		}},
 		"staging is truncated": {rabbitMQ, func(l *timeline) {
 			l.destroy("TRUNCATE messenger_inbox")

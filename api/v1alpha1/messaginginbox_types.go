@@ -112,10 +112,12 @@ type MessagingInboxSpec struct {
 }
 
 // RetentionSpec configures how long records are kept.
+//
+// +kubebuilder:validation:XValidation:rule="has(self.period) || !has(self.applicationPeriod) || self.applicationPeriod != 'Never'",message="applicationPeriod is Never, so set a period such as 30d",fieldPath=".period",reason=FieldValueRequired
 type RetentionSpec struct {
 	// period for which a record is kept, counted from handled_at. If unset, records are pruned 6h (at
-	// most a quarter) before applicationPeriod or after 168h, whichever is sooner, but never while they
-	// are required.
+	// most a quarter) before applicationPeriod, but never while they are required. Set a shorter period to
+	// keep the table small, once every failure queue is declared.
 	// +optional
 	Period *Duration `json:"period,omitempty"`
 	// marginPercent is added to the required window before the period is compared with it.
@@ -125,7 +127,8 @@ type RetentionSpec struct {
 	// +kubebuilder:validation:Maximum=1000
 	MarginPercent int32 `json:"marginPercent"`
 	// applicationPeriod is the age at which the application itself deletes records: Symfony's
-	// inbox.retention, or Never. The shorter of period and applicationPeriod protects a record.
+	// inbox.retention, or Never, which requires a period. The shorter of period and applicationPeriod
+	// protects a record.
 	// +optional
 	// +default="168h"
 	ApplicationPeriod ApplicationPeriod `json:"applicationPeriod,omitempty"`

@@ -109,7 +109,8 @@ var situations = map[string]struct {
 	}},
 }
 
-// Each situation is played with Symfony alone and with the operator, under both retentions.
+// Each situation is played with Symfony alone and with the operator, under both retentions. With a year, the
+// period is a week, so that renewal has to protect the records from our own DELETE.
 func TestOperator_IsNeverWorseThanSymfonyAlone(t *testing.T) {
 	t.Parallel()
 	for name, situation := range situations {
@@ -126,6 +127,47 @@ func TestOperator_IsNeverWorseThanSymfonyAlone(t *testing.T) {
 			})
 		}
 	}
+}
+
+// No scan sees this message, which is what all cases of the contract's "If you set a shorter period" share.
+func TestPrune_DeletesRecordOfUnseenMessageOnlyWithPeriod(t *testing.T) {
+	t.Parallel()
+	for retention, wantEffects := range map[string]int{"applicationPeriod: 365d": 1, "applicationPeriod: 365d, period: 30d": 2} {
+		t.Run(retention, func(t *testing.T) {
+			t.Parallel()
+			s := newShop(t, longRetention, readmeTransports)
+			s.declare(retention, readmeTransports)
+			s.execute("CREATE SCHEMA elsewhere", "CREATE TABLE elsewhere.failed (LIKE messenger_messages INCLUDING ALL)")
+			m := s.handleAndKeep("php-plain", "elsewhere.failed", "failed")
+			s.execute("UPDATE messenger_inbox SET handled_at = handled_at - interval '362 days'")
+			s.wait(2) // The first hold ends.
+			s.mustPrune()
+			s.redeliver(m)
+			must.Equal(t, s.effects()[m.id], wantEffects)
+		})
+	}
+}
+
+// A lease that claimed the maxAge would postpone the period for almost a year.
+func TestPrune_AppliesAddedPeriodAtOnceDespiteLongMaxAge(t *testing.T) {
+	t.Parallel()
+	const transports = `transports: [{name: async, type: doctrine, failureTransport: failed},
+		{name: failed, type: doctrine, inbox: false, redelivery: {maxAge: 300d}}]`
+	s := newShop(t, longRetention, transports)
+	s.declare("applicationPeriod: 365d", transports)
+	s.flags = []string{"--quiet"}
+	s.handleNewOrder()
+	s.execute("UPDATE messenger_inbox SET handled_at = handled_at - interval '300 days'")
+	for _, name := range []string{"trial", "orders", "orders"} {
+		s.name = name
+		s.wait(1)
+	}
+	must.Equal(t, s.prune().must(t, exitDone).stderr, "")
+	must.Equal(t, s.recordsOlderThan(300*24*time.Hour), 1, "old records without a period")
+
+	s.declare("applicationPeriod: 365d, period: 30d", transports)
+	must.Equal(t, s.prune().must(t, exitDone).stderr, "")
+	must.Equal(t, s.recordsOlderThan(300*24*time.Hour), 0, "old records with a period")
 }
 
 func compareShops(t *testing.T, alone, managed *shop) {
@@ -182,9 +224,18 @@ func newShop(t *testing.T, retention time.Duration, transports string) *shop {
 	must.Succeed(t, consumer.SetupShipments(t.Context(), s.conn))
 	s.worker = consumer.Worker{Transport: "async", Database: s.conn, Retention: retention, Handle: consumer.Ship}
 	if transports != "" {
-		s.spec = fmt.Sprintf("database: {secretRef: {name: database}}, retention: {applicationPeriod: %s}, %s", retention, transports)
+		declared := "applicationPeriod: " + retention.String()
+		if retention == longRetention {
+			declared += ", period: 168h"
+		}
+		s.declare(declared, transports)
 	}
 	return s
+}
+
+// declare sets the spec of the manifest.
+func (s *shop) declare(retention, transports string) {
+	s.spec = fmt.Sprintf("database: {secretRef: {name: database}}, retention: {%s}, %s", retention, transports)
 }
 
 func (s *shop) execute(statements ...string) {

@@ -87,7 +87,10 @@ func TestParse_AcceptsValidManifests(t *testing.T) {
 
 func TestParse_RejectsInvalidManifests(t *testing.T) {
 	for name, test := range map[string]struct{ spec, want string }{
-		"no transports":       {"  transports: []", "at least 1 items"},
+		"no transports": {"  transports: []", "at least 1 items"},
+		"Never without a period": {
+			oneTransport + "  retention: {applicationPeriod: Never}", "spec.retention.period: Required value: applicationPeriod is Never",
+		},
 		"too many transports": {manyTransports(321), "must have at most 320 items"},
 		"duplicate transport name": {
 			"  transports: [{name: a, type: amqp}, {name: a, type: redis}]", "spec.transports[1]: Duplicate value",

@@ -14,26 +14,40 @@ import (
 // for several hourly runs that are missed or reach their time limit.
 const pruningLead = 6 * time.Hour
 
-// Period returns spec.retention.period or its default. Runs delete no younger record.
+// Period returns spec.retention.period. Its default is just below applicationPeriod, so that records are
+// deleted early only if the manifest says so. Runs delete no younger record.
 func Period(spec *v1alpha1.MessagingInboxSpec) time.Duration {
 	if period := spec.Retention.Period; period != nil {
 		return period.Duration.Duration
 	}
 	application := spec.Retention.ApplicationPeriod.Duration()
-	return min(redelivery.DefaultInboxRetention, application-min(pruningLead, application/4))
+	return application - min(pruningLead, application/4)
 }
 
-// effectiveRetention returns the limit that must cover required, which is nil if unbounded. An unset
-// period grows with required, so only applicationPeriod can be too short. Users do not see this value.
-func effectiveRetention(spec *v1alpha1.MessagingInboxSpec, required *time.Duration) time.Duration {
-	period := redelivery.DefaultInboxRetention
-	switch {
-	case spec.Retention.Period != nil:
-		period = Period(spec)
-	case required != nil:
-		period = max(period, *required, redelivery.RoundUp(*required))
+// effectiveRetention returns the limit that must cover the required retention. Runs never delete below
+// the required retention, so an unset period is no limit. Users do not see this value.
+func effectiveRetention(spec *v1alpha1.MessagingInboxSpec) time.Duration {
+	application := spec.Retention.ApplicationPeriod.Duration()
+	if spec.Retention.Period == nil {
+		return application
 	}
-	return min(period, spec.Retention.ApplicationPeriod.Duration())
+	return min(Period(spec), application)
+}
+
+// assumedRetention is like effectiveRetention, but a long applicationPeriod alone does not raise it: without
+// a period, it is at most the longer of Symfony's default and required, which is nil if unbounded.
+//
+// The lease and loss detection use it. With a year instead, a lease could postpone a period that is set
+// later, and a table that is emptied after months without a record would count as a loss.
+func assumedRetention(spec *v1alpha1.MessagingInboxSpec, required *time.Duration) time.Duration {
+	if spec.Retention.Period != nil {
+		return effectiveRetention(spec)
+	}
+	limit := redelivery.DefaultInboxRetention
+	if required != nil {
+		limit = max(limit, redelivery.RoundUp(*required))
+	}
+	return min(effectiveRetention(spec), limit)
 }
 
 // PruneAfter returns the age at which a run deletes records: the longest of the period, the required and
@@ -60,5 +74,10 @@ func (r *Resource) deletion() lease.Deletion {
 
 // lifetime returns the age below which neither the resource's runs nor Symfony delete a record.
 func (r *Resource) lifetime() time.Duration {
-	return min(r.PruneAfter(), effectiveRetention(&r.Spec, r.State.Required))
+	return min(r.PruneAfter(), effectiveRetention(&r.Spec))
+}
+
+// assumedLifetime is lifetime, but at most assumedRetention.
+func (r *Resource) assumedLifetime() time.Duration {
+	return min(r.lifetime(), assumedRetention(&r.Spec, r.State.Required))
 }

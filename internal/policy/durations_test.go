@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/redelivery"
@@ -29,12 +31,13 @@ func TestPeriod_PrecedesSymfonyUnlessRecordsAreRequired(t *testing.T) {
 		pruneAfter  time.Duration
 	}{
 		"defaults":                {47, "168h", func(*Resource) {}, 162},
-		"long applicationPeriod":  {47, "Never", func(*Resource) {}, 168},
+		"long applicationPeriod":  {47, "365d", func(*Resource) {}, 8754},
 		"short applicationPeriod": {1, "8h", func(*Resource) {}, 6},
 		"window just within 168h": {168, "168h", func(*Resource) {}, 168},
-		"window beyond 168h":      {400, "720h", func(*Resource) {}, 400},
+		"window beyond 168h":      {400, "720h", func(*Resource) {}, 714},
+		"window within the lead":  {717, "720h", func(*Resource) {}, 717},
 		"previous retention":      {47, "168h", func(r *Resource) { r.State.Previous = r.State.Previous.extended(165*hour, start) }, 165},
-		"backlog":                 {47, "720h", func(r *Resource) { r.State.Backlog = 200 * hour }, 200},
+		"backlog":                 {47, "168h", func(r *Resource) { r.State.Backlog = 165 * hour }, 165},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := withoutPeriod(t, test.window, test.application)
@@ -62,14 +65,66 @@ func TestPruneAfter_IsLongestAgeWithOrWithoutPeriod(t *testing.T) {
 			w.facts.Probes = []queuestate.Result{seen("orders", queuestate.Observation{Oldest: new(start.Add(-200 * hour))})}
 		}, 200},
 	} {
-		for _, period := range []string{"", "period: 168h, "} {
-			w := newWorld(t, "retention: {"+period+"applicationPeriod: Never, marginPercent: 0}\n  "+
+		for period, least := range map[string]time.Duration{"": 194, "period: 168h, ": 168} {
+			w := newWorld(t, "retention: {"+period+"applicationPeriod: 200h, marginPercent: 0}\n  "+
 				"transports: [{name: orders, type: redis, redelivery: {window: 1h}}]")
 			test.edit(w)
-			must.Equal(t, w.step().Status.Retention.PruneAfter.Duration, test.want*hour, name, period)
+			must.Equal(t, w.step().Status.Retention.PruneAfter.Duration, max(test.want, least)*hour, name, period)
 			must.Equal(t, w.MayDelete, true, name, period)
 		}
 	}
+}
+
+// year declares the recommended retention of Symfony, and yearPruned adds the period that import offers.
+const year, yearPruned = "retention: {applicationPeriod: 365d}", "retention: {applicationPeriod: 365d, period: 30d}"
+
+func TestRetentionSafe_SaysHowLongDefaultPeriodKeepsRecords(t *testing.T) {
+	const note = "Records are kept for 8754h (364d 18h). To make the table smaller, set spec.retention.period."
+	w := newWorld(t, ordinary+year).step()
+	w.mustBe(v1alpha1.ConditionRetentionSafe, metav1.ConditionTrue, v1alpha1.ReasonSucceeded, note)
+	must.EqualList(t, w.warnings(), nil)
+
+	for name, spec := range map[string]string{
+		"Symfony's default": ordinary,
+		"period is set":     ordinary + yearPruned,
+		"all is required":   "transports: [{name: a, type: amqp, redelivery: {window: 400h}}]\n  retention: {applicationPeriod: 440h}",
+		"unbounded window":  "transports: [{name: a, type: amqp, failureTransport: f}, {name: f, type: amqp}]\n  " + year,
+	} {
+		message := conditionOf(newWorld(t, spec).step().Decision, v1alpha1.ConditionRetentionSafe).Message
+		must.Equal(t, strings.Contains(message, "Records are kept"), false, name, message)
+	}
+}
+
+func TestLeaseClaim_DoesNotGrowWithDefaultPeriod(t *testing.T) {
+	claim := func(maxAge, retention string) time.Duration {
+		spec := declared(t, withFailureQueue("type: doctrine, redelivery: {maxAge: "+maxAge+"}")+retention)
+		return claimOf(observed(spec, Observations{}), Observations{}).Retention
+	}
+	for _, maxAge := range []string{"3d", "20d", "300d"} {
+		must.Equal(t, claim(maxAge, year), claim(maxAge, ""), maxAge)
+	}
+	must.Equal(t, claim("3d", year) > 72*time.Hour, true, "a maxAge within a week counts")
+	must.Equal(t, claim("300d", yearPruned), claim("300d", year))
+}
+
+func TestEvaluate_AddsAndRemovesPeriodWithoutWarningOrHold(t *testing.T) {
+	transports := withFailureQueue("type: doctrine, redelivery: {maxAge: 300d}")
+	trialSpec := declared(t, transports+year)
+	trial := claimOf(observed(trialSpec, Observations{}), Observations{})
+	trial.Standalone = true
+
+	w := newWorld(t, transports+year)
+	w.facts.Leases.Current = leasesWith(trial, start)
+	scope := w.sample(true).Renewal.Scope
+
+	w.advance(2 * time.Hour).change(transports + yearPruned)
+	must.EqualList(t, w.sample(true).warnings(), nil)
+	must.Equal(t, w.PruneAfter(), 720*time.Hour)
+	must.Equal(t, w.Renewal.Scope, scope, "a new scope would restart the hold")
+
+	w.advance(2 * time.Hour).change(transports + year)
+	must.EqualList(t, w.sample(true).warnings(), nil)
+	must.Equal(t, w.PruneAfter(), 8754*time.Hour)
 }
 
 func TestDefaultSchedule_ToleratesOutageOverWeekend(t *testing.T) {

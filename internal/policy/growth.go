@@ -14,7 +14,7 @@ import (
 // windowGrew warns if the window of a transport has grown to include records that were already
 // deleted. Deleting records that are older than the new window adds no risk, so pruning goes on.
 func (r *Resource) windowGrew(now time.Time) *v1alpha1.Warning {
-	if !r.requiresRecordsBefore(r.latestCutoff(), now) || *r.State.Required > effectiveRetention(&r.Spec, r.State.Required) {
+	if !r.requiresRecordsBefore(r.latestCutoff(), now) || *r.State.Required > effectiveRetention(&r.Spec) {
 		return nil // RetentionSafe reports a retention that is too short.
 	}
 	// Find the transport whose messages are at risk for longest.

@@ -13,15 +13,16 @@ import (
 )
 
 // ProtectedAge returns the age below which no client may delete a record: the shorter of the required
-// and the effective retention. It returns 0 if no transport is covered.
+// and the effective retention, or assumedRetention if the window is unbounded. It returns 0 if no
+// transport is covered.
 func (r *Resource) ProtectedAge() time.Duration {
 	switch {
 	case len(CoveredTransports(&r.Spec)) == 0:
 		return 0
 	case r.State.Required == nil:
-		return effectiveRetention(&r.Spec, r.State.Required)
+		return assumedRetention(&r.Spec, nil)
 	default:
-		return min(*r.State.Required, effectiveRetention(&r.Spec, r.State.Required))
+		return min(*r.State.Required, effectiveRetention(&r.Spec))
 	}
 }
 
@@ -112,7 +113,7 @@ func (r *Resource) heldRecords(history *lossdetect.History, now time.Time) bool 
 		return false
 	case r.State.NewestRecord != nil:
 		newest := r.State.NewestRecord.Time
-		return history.Last.Clock.Sub(newest) < protected && now.Sub(newest) < r.lifetime()
+		return history.Last.Clock.Sub(newest) < protected && now.Sub(newest) < r.assumedLifetime()
 	default:
 		return history.Last.Live > history.Last.Leases && now.Sub(history.Last.Clock) < protected
 	}
@@ -145,7 +146,7 @@ func (r *Resource) refuseNewTable(f warningEvidence) string {
 // foreignPurge warns if another client deletes records that are younger than the effective retention,
 // as workers do that still run with an earlier inbox.retention.
 func (r *Resource) foreignPurge(history *lossdetect.History) *v1alpha1.Warning {
-	effective := effectiveRetention(&r.Spec, r.State.Required)
+	effective := effectiveRetention(&r.Spec)
 	if history == nil || history.EarlyPurge == nil || history.EarlyPurge.Age >= effective {
 		return nil
 	}

@@ -109,6 +109,45 @@ func TestSoleQueueTable_OnlyIfNoMessageCanBeElsewhere(t *testing.T) {
 	}
 }
 
+// Nobody knows whether records were written during the pause, so only recent ones stand for them.
+func TestRecordsLost_AfterPauseDoesNotFollowDefaultPeriod(t *testing.T) {
+	const day = 24 * time.Hour
+	for name, test := range map[string]struct {
+		before, after string
+		pause         time.Duration
+		lost          bool
+	}{
+		"weekend":           {year, year, 3 * day, true},
+		"over a week":       {year, year, 10 * day, false},
+		"within the period": {yearPruned, yearPruned, 10 * day, true},
+		"period is added":   {year, yearPruned, 10 * day, false},
+		"period is removed": {yearPruned, year, 10 * day, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, everyMinute+test.before).sample(true)
+			lastSample := *w.facts.Records.Sample
+			w.now = w.now.Add(test.pause)
+			if test.before == test.after {
+				must.Equal(t, w.heldRecords(w.History, w.now), test.lost, "a DROP is a loss")
+			}
+
+			w.facts.Records.Sample = &lossdetect.Sample{
+				Counters: lossdetect.Counters{Clock: w.now, Table: 1, Files: 2},
+				Ages:     lossdetect.Ages{Known: true},
+				Check: lossdetect.CanaryCheck{
+					Known: true, OldestGone: true, Checked: []lossdetect.Checked{{Handled: *lastSample.Oldest, Transport: "orders"}},
+				},
+			}
+			must.Equal(t, w.change(everyMinute+test.after).History.Lost != nil, test.lost, "a TRUNCATE is a loss")
+		})
+	}
+}
+
+func TestProtectedAge_OfUnboundedWindowDoesNotFollowDefaultPeriod(t *testing.T) {
+	spec := declared(t, withFailureQueue("type: amqp")+year)
+	must.Equal(t, observed(spec, Observations{}).ProtectedAge(), 168*time.Hour)
+}
+
 func TestHeldRecords_CountsOnlyRequiredRecords(t *testing.T) {
 	for name, test := range map[string]struct {
 		newest, sampled *metav1.Time

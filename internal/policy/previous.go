@@ -279,7 +279,7 @@ func (r *Resource) setRetentionStatus(requirement redelivery.Requirement) {
 	status.ApplicationPeriod = r.Spec.Retention.ApplicationPeriod.Compact()
 	status.Required = nil
 
-	effective := effectiveRetention(&r.Spec, r.State.Required)
+	effective := effectiveRetention(&r.Spec)
 	if rounded, bounded := requirement.Recommended(int64(r.Spec.Retention.MarginPercent), effective); bounded {
 		status.Required = &v1alpha1.CompactDuration{Duration: rounded}
 	}
@@ -373,7 +373,7 @@ func (r *Resource) checkApplicationPeriod() *metav1.Condition {
 func (r *Resource) previousRetention() *v1alpha1.Warning {
 	p := r.State.Previous
 	application := r.Spec.Retention.ApplicationPeriod.Duration()
-	if p == nil || p.Required <= effectiveRetention(&r.Spec, r.State.Required) {
+	if p == nil || p.Required <= effectiveRetention(&r.Spec) {
 		return nil
 	}
 	id := eventID("previous", p.Until)

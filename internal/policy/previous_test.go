@@ -142,12 +142,13 @@ func TestPreviousRetention_HasNoWarningIfNoRecordDependsOnIt(t *testing.T) {
 func TestEvaluate_LeavesNoWarningAfterRaiseIsRevertedWithinTheHour(t *testing.T) {
 	newsletter := strings.Replace(ordinary, "}]", "}, {name: newsletter, type: amqp, failureTransport: parked}, "+
 		"{name: parked, type: amqp, inbox: false, redelivery: {maxAge: 336h}}]", 1)
-	const typo, year = ordinary + "redelivery: {maxDowntime: 240h}\n  ", "retention: {applicationPeriod: 365d}"
+	const typo = ordinary + "redelivery: {maxDowntime: 240h}\n  "
+	const shortPeriod = "retention: {applicationPeriod: 365d, period: 168h}"
 	for name, test := range map[string]struct{ before, raised string }{
 		"new transport":                {ordinary, newsletter},
 		"new transport with retention": {ordinary, newsletter + year},
 		"typo":                         {ordinary, typo},
-		"typo under a year":            {ordinary + year, typo + year},
+		"typo under a year":            {ordinary + shortPeriod, typo + year},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, test.before).sample(true)

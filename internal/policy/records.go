@@ -34,7 +34,7 @@ func (e *evaluation) updateTransports() {
 	if leases := e.facts.Leases.Current; leases != nil { // Otherwise transports of other resources would appear uncovered.
 		table := e.tableStatus()
 		table.UncoveredTransports = uncoveredTransports(table.UncoveredTransports, *found, e.KnownTransports(),
-			leases.Evaluate(lease.Deletion{ID: e.Lease}), effectiveRetention(&e.Spec, e.State.Required), e.now)
+			leases.Evaluate(lease.Deletion{ID: e.Lease}), assumedRetention(&e.Spec, e.State.Required), e.now)
 	}
 }
 

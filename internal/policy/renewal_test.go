@@ -75,7 +75,7 @@ func TestRetentionSafe_RefusesOnlySchedulesThatSymfonyOvertakes(t *testing.T) {
 		{"H/15 * * 1-11 *", "168h", false, false},
 		{"@weekly", "168h", false, false},
 		{"@weekly", "8760h", true, true},
-		{"@yearly", "Never", true, true},
+		{"@yearly", "Never, period: 168h", true, true},
 		{DefaultSchedule, "57h", true, true}, // the advised retention
 	} {
 		for workQueue, want := range map[string]bool{"doctrine": test.doctrine, "amqp": test.amqp} {

@@ -15,20 +15,17 @@ import (
 
 // describeLimit names the field that limits the retention, and gives its value.
 func describeLimit(spec *v1alpha1.MessagingInboxSpec) string {
-	switch application := spec.Retention.ApplicationPeriod; {
-	case spec.Retention.Period != nil && Period(spec) <= application.Duration():
+	application := spec.Retention.ApplicationPeriod.Duration()
+	if spec.Retention.Period != nil && Period(spec) <= application {
 		return "spec.retention.period is " + display.WithDays(Period(spec))
-	case application == v1alpha1.ApplicationNeverDeletes:
-		return "spec.retention.applicationPeriod is Never"
-	default:
-		return "spec.retention.applicationPeriod is " + display.WithDays(application.Duration())
 	}
+	return "spec.retention.applicationPeriod is " + display.WithDays(application)
 }
 
 // RetentionSafe reports whether the retention covers the redelivery window and its margin.
 func RetentionSafe(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement) metav1.Condition {
 	const conditionType = v1alpha1.ConditionRetentionSafe
-	effective := effectiveRetention(spec, requiredRetention(spec, requirement))
+	effective := effectiveRetention(spec)
 	margin := int64(spec.Retention.MarginPercent)
 	period := describeLimit(spec)
 	required, bounded := requirement.Recommended(margin, effective)
@@ -67,8 +64,24 @@ func (e *evaluation) retentionSafe() metav1.Condition {
 	if len(overrides) > 0 {
 		safe = condition(safe.Type, safe.Status, safe.Reason, "%s Observed: %s.", safe.Message, joinNames(overrides))
 	}
+	if safe.Status == metav1.ConditionTrue {
+		safe = withNotes(safe, e.longDefaultNote())
+	}
 	// revertedNote comes last, because it can end with a command.
 	return withNotes(safe, e.facts.Records.lossDetectionNote(), e.symfonyFirstNote(), e.revertedNote())
+}
+
+// longDefaultNote says that the default period keeps records for longer than a week. It returns "" if
+// a shorter period would not make the table smaller.
+func (e *evaluation) longDefaultNote() string {
+	retention := e.Spec.Retention
+	isLongDefault := retention.Period == nil && retention.ApplicationPeriod.Duration() > redelivery.DefaultInboxRetention
+	periodDecides := e.PruneAfter() == Period(&e.Spec)
+	if !isLongDefault || !periodDecides {
+		return ""
+	}
+	return fmt.Sprintf("Records are kept for %s. To make the table smaller, set spec.retention.period.",
+		display.WithDays(e.PruneAfter()))
 }
 
 // symfonyFirstNote says, in the CLI, that records can reach applicationPeriod before a run deletes them.

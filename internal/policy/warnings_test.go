@@ -139,7 +139,7 @@ func TestBacklog_HoldsDeletionOnlyIfItCouldTakeTheRecord(t *testing.T) {
 		"within maxDowntime":         {redis, 24, "", "", false},
 		"within the retention":       {redis, 48, "Backlog", "still covers", true},
 		"beyond the period":          {fixed + redis, 200, "Backlog", "still covers", true},
-		"beyond the default period":  {"retention: {applicationPeriod: Never}\n  " + redis, 200, "Backlog", "still covers", true},
+		"within the default period":  {"retention: {applicationPeriod: 1000h}\n  " + redis, 200, "Backlog", "still covers", true},
 		"beyond Symfony's retention": {redis, 200, "Backlog critical holds", "Symfony may delete", true},
 		"record is renewed":          {doctrineOnly, 200, "Backlog", "row 17 of transport a, has waited since 2026-06-23T04:00:00Z", false},
 	} {

@@ -575,7 +575,8 @@ spec:
                     default: 168h
                     description: |-
                       applicationPeriod is the age at which the application itself deletes records: Symfony's
-                      inbox.retention, or Never. The shorter of period and applicationPeriod protects a record.
+                      inbox.retention, or Never, which requires a period. The shorter of period and applicationPeriod
+                      protects a record.
                     maxLength: 40
                     type: string
                     x-kubernetes-validations:
@@ -594,8 +595,8 @@ spec:
                   period:
                     description: |-
                       period for which a record is kept, counted from handled_at. If unset, records are pruned 6h (at
-                      most a quarter) before applicationPeriod or after 168h, whichever is sooner, but never while they
-                      are required.
+                      most a quarter) before applicationPeriod, but never while they are required. Set a shorter period to
+                      keep the table small, once every failure queue is declared.
                     maxLength: 40
                     type: string
                     x-kubernetes-validations:
@@ -605,6 +606,12 @@ spec:
                         || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                         ? duration(self) >= duration(''0s'') : false)'
                 type: object
+                x-kubernetes-validations:
+                - fieldPath: .period
+                  message: applicationPeriod is Never, so set a period such as 30d
+                  reason: FieldValueRequired
+                  rule: has(self.period) || !has(self.applicationPeriod) || self.applicationPeriod
+                    != 'Never'
               schema:
                 default: {}
                 description: schema configures the table's migrations.

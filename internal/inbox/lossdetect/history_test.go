@@ -19,6 +19,7 @@ func at(elapsed time.Duration, edit func(*Sample)) Sample {
 		Ages:        Ages{Known: true},
 		PruningIdle: true,
 		Retention:   14 * day,
+		Assumed:     14 * day,
 	}
 	if edit != nil {
 		edit(&sample)
