@@ -15,6 +15,7 @@ import (
 // installation is an application on a timeline, and the writers of its inbox table.
 type installation struct {
 	*timeline
+	start setup
 	// active is the writer that is meant to prune.
 	active *writer
 	// paused are suspended writers that were left in place.
@@ -42,14 +43,25 @@ type setup struct {
 	redis bool
 	// inboxOff means that the table exists, but Symfony writes no record until the action enableInbox.
 	inboxOff bool
+	// noPeriod means that the manifests omit spec.retention.period.
+	noPeriod bool
+}
+
+func (s setup) retention() historyRetention {
+	if s.noPeriod {
+		return omittedPeriod
+	}
+	return shortPeriod
 }
 
 // newInstallation returns an application that has run for a week, and a writer that has not run yet.
 func newInstallation(t *testing.T, start setup) *installation {
 	t.Helper()
 	site := &installation{
-		timeline: newUnmanagedTimeline(t, allDefaults), lastRuns: map[string]time.Time{}, failures: true, directory: t.TempDir(),
+		timeline: newUnmanagedTimeline(t, allDefaults), start: start,
+		lastRuns: map[string]time.Time{}, failures: true, directory: t.TempDir(),
 	}
+	site.symfonyRetention = start.retention().symfony
 	must.Succeed(t, kube.Delete(t.Context(), site.inbox)) // Each writer brings its own resource.
 	if start.redis {
 		site.server = site.newRedisServer()

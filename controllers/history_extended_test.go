@@ -31,6 +31,10 @@ func TestHistory_ScriptedLeavesNoTrace(t *testing.T) {
 		"Symfony deletes early after a rename": {
 			setup: setup{first: byOperator}, actions: []action{waitDays(1), rename}, later: shortenSymfonyRetention,
 		},
+		"Symfony deletes early, and there is no period": {
+			setup: setup{first: byOperator, noPeriod: true}, actions: []action{trial}, later: shortenSymfonyRetention,
+		},
+		"cron has a typo and no period":    {setup: setup{first: byCron, noPeriod: true}, actions: []action{waitDays(2), typoAndRevert}},
 		"the old resource stays suspended": {setup: setup{first: byOperator}, actions: []action{waitDays(2), suspendAndReplace}},
 		"a trial has no failure transport": {setup: setup{first: byCron}, actions: []action{unboundedTrial}},
 		"cron has a typo":                  {setup: setup{first: byCron}, actions: []action{waitDays(2), typoAndRevert}},
@@ -98,6 +102,7 @@ func randomHistory(seed uint64) history {
 		}
 	}
 	h.later = oneOf(random, action{}, addRabbitMQ, shortenSymfonyRetention)
+	h.noPeriod = oneOf(random, false, false, true)
 	return h
 }
 

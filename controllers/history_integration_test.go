@@ -24,6 +24,9 @@ func (h history) String() string {
 	if h.inboxOff {
 		steps[0] += " before Symfony's inbox"
 	}
+	if h.noPeriod {
+		steps[0] += " without a period"
+	}
 	for _, a := range h.actions {
 		steps = append(steps, a.name)
 	}

@@ -75,7 +75,7 @@ func (s *installation) leavesNoTrace(later action) {
 		deletePaused.play(s)
 	}
 	s.passDays(settlingDays)
-	fresh := freshBehaviorOf(s.t, setup{first: s.active.kind, redis: s.server != nil}, later)
+	fresh := freshBehaviorOf(s.t, setup{first: s.active.kind, redis: s.server != nil, noPeriod: s.start.noPeriod}, later)
 	if s.behavior() != fresh.settled && s.followAdvice() {
 		for days := 0; days < settlingDays && s.behavior() != fresh.settled; days++ {
 			s.passDays(1)
@@ -254,7 +254,7 @@ func freshBehaviorOf(t *testing.T, start setup, later action) freshBehavior {
 	fresh := freshBehavior{settled: site.behavior()}
 	// Records are written at full hours, so the oldest one is ten minutes younger than the period.
 	// NotHandled is the control of the second invariant: each day's ordinary failure may be retried.
-	healthy := behavior{OldestRecord: (historyPeriod - 10*time.Minute).String(), NotHandled: int(retryAfter / day)}
+	healthy := behavior{OldestRecord: (start.retention().pruneAfter - 10*time.Minute).String(), NotHandled: int(retryAfter / day)}
 	if fresh.settled != healthy {
 		t.Fatalf("a fresh installation shows %+v, want %+v\n%s", fresh.settled, healthy, site.messages())
 	}

@@ -54,11 +54,20 @@ type writer struct {
 // settings are the deviations from the correct manifest.
 type settings struct{ suspend, typo, noFailureTransport, rabbitMQ bool }
 
-// historyPeriod is the retention period of every writer. It lies between Symfony's default retention
-// and the one of shortenSymfonyRetention.
-const historyPeriod = 4 * day
+// historyRetention is the retention of Symfony, and that of all writers of an installation.
+type historyRetention struct {
+	spec                string
+	symfony, pruneAfter time.Duration
+}
 
-func (w *writer) manifest(namespace string) string {
+var (
+	// shortPeriod lies between Symfony's default retention and the one of shortenSymfonyRetention.
+	shortPeriod = historyRetention{"{period: 96h}", 7 * day, 4 * day}
+	// omittedPeriod has an applicationPeriod above Symfony's default that records reach within a history.
+	omittedPeriod = historyRetention{"{applicationPeriod: 10d}", 10 * day, 10*day - 6*time.Hour}
+)
+
+func (w *writer) manifest(namespace string, retention historyRetention) string {
 	c := w.settings
 	failed := failureQueue
 	if w.server != nil {
@@ -82,10 +91,10 @@ spec:
   database: {secretRef: {name: database}}
   transports: [%s]
   redelivery: {maxDowntime: %s}
-  retention: {period: %.0fh}
+  retention: %s
   pruning: {schedule: '%d * * * *'}
   suspend: %t
-`, namespace, w.name, transports, maxDowntime, historyPeriod.Hours(), timelineStart.Minute(), c.suspend)
+`, namespace, w.name, transports, maxDowntime, retention.spec, timelineStart.Minute(), c.suspend)
 }
 
 // install creates a writer, but does not run it.
@@ -100,7 +109,7 @@ func (s *installation) install(kind writerKind, name string, c settings) *writer
 func (s *installation) configure(w *writer, c settings) {
 	s.t.Helper()
 	w.settings = c
-	text := []byte(w.manifest(s.inbox.Namespace))
+	text := []byte(w.manifest(s.inbox.Namespace, s.start.retention()))
 	must.Succeed(s.t, os.WriteFile(w.file, text, 0o600))
 	if w.kind == byCron {
 		return

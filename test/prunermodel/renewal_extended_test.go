@@ -18,7 +18,7 @@ func TestRenewal_KeepsExactlyTheNeededRecords(t *testing.T) {
 		seeds = requested[:1] // one of these episodes takes as long as many of the pruner's
 	}
 	for _, seed := range seeds {
-		for name, d := range map[string]deployment{"doctrine": onDoctrine, "amqp": onAMQP, "suspended": suspended} {
+		for name, d := range map[string]deployment{"doctrine": onDoctrine, "amqp": onAMQP, "suspended": suspended, "no period": noPeriod} {
 			t.Run(fmt.Sprint(name, " seed ", seed), func(t *testing.T) {
 				t.Parallel()
 				explainReplay(t, seed, "fixedRenewalSeeds")

@@ -41,12 +41,15 @@ type deployment struct {
 	workQueue         redelivery.Type // a scan sees the work queues only if this is Doctrine
 	applicationPeriod time.Duration   // retention of Symfony's GC
 	suspended         bool            // runs only renew, so only Symfony's GC deletes
+	period            time.Duration   // 0 means the shortest one that is safe
 }
 
 var (
 	onDoctrine = deployment{workQueue: redelivery.Doctrine, applicationPeriod: 7 * day}
 	onAMQP     = deployment{workQueue: redelivery.AMQP, applicationPeriod: 14 * day}
 	suspended  = deployment{workQueue: redelivery.Doctrine, applicationPeriod: 7 * day, suspended: true}
+	// noPeriod has the default period, which ends just before Symfony's GC.
+	noPeriod = deployment{workQueue: redelivery.AMQP, applicationPeriod: 14 * day, period: 14*day - 6*time.Hour}
 )
 
 func TestRenewal_MatchesModelOnDoctrine(t *testing.T) {
@@ -129,7 +132,7 @@ func newRenewalModel(t *testing.T, server *pgtest.Server, d deployment, seed uin
 	}
 	m.options = pruner.Options{
 		Contract: contract, Transports: []string{"orders", "billing"},
-		Retention: requirement.Required, Required: requirement.Required,
+		Retention: max(d.period, requirement.Required), Required: requirement.Required,
 		Lease: lease.ID("namespace", "model"), Renewal: new(m.renewal), RenewOnly: d.suspended,
 		BatchSize: 1000, MaxDuration: runTimeout,
 	}

@@ -70,6 +70,8 @@ func TestRenewal_KeepsNeededRecords(t *testing.T) {
 		d, seed := drawDeployment(t), rapid.Uint64().Draw(t, "seed")
 		if rapid.Bool().Draw(t, "shared") {
 			d.retention = 0 // another resource prunes the transport, limited only by the safe cutoff
+		} else if rapid.Bool().Draw(t, "noPeriod") {
+			d.retention = max(d.required, d.applicationPeriod-min(6*time.Hour, d.applicationPeriod/4))
 		}
 		d.unreadable = rapid.IntRange(0, 2).Draw(t, "unreadable") == 2
 		if d.unreadable && !d.honorsMaxAge && rapid.Bool().Draw(t, "exceedsMaxAge") {
