@@ -261,7 +261,7 @@ func TestReleaseLease_CorrectsTypoInFirstRun(t *testing.T) {
 
 func TestPrune_ReportsIntendedLowerRetentionOnce(t *testing.T) {
 	t.Parallel()
-	const year = "retention: {applicationPeriod: 365d}, "
+	const year = "retention: {applicationPeriod: 365d, period: 168h}, "
 	url := newExpiredInbox(t, 10)
 	quietly := func(spec string) string {
 		return finish(t, command(url, "prune", "--quiet", "-f", writeManifest(t, spec)), nil).must(t, exitDone).stderr
