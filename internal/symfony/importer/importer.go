@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 	"regexp"
 	"slices"
 	"strings"
@@ -49,6 +50,8 @@ type Result struct {
 	notes      []string
 	// advice is the comment above spec.
 	advice string
+	// periodOffer is the comment below applicationPeriod, if any.
+	periodOffer string
 }
 
 // section holds the fields of the spec or of one transport.
@@ -147,8 +150,8 @@ func Import(config *messenger.Configuration, options Options) (*Result, error) {
 		return nil, err
 	}
 	r.Spec = &parsed[0].Spec
-	r.choosePeriod()
 	r.addTodos()
+	r.offerPeriod()
 	r.noteAssumptions()
 	return r, nil
 }
@@ -242,11 +245,7 @@ func (r *Result) importInbox() {
 	}
 	r.shared.set("table.name", name[2], messenger.DefaultInboxTable, equal)
 	r.shared.set("retention.applicationPeriod", slices.Min(periods), redelivery.DefaultInboxRetention, equal)
-	if slices.Min(periods) > redelivery.DefaultInboxRetention {
-		r.note("The operator prunes after spec.retention.period (168h by default), even if inbox.retention is longer. " +
-			"It keeps the records of the messages that it finds in a queue, " +
-			"so declare every failure queue that is outside the inbox table's PostgreSQL schema.")
-	} else if r.Unsupported == nil {
+	if slices.Min(periods) <= redelivery.DefaultInboxRetention && r.Unsupported == nil {
 		r.advice = retentionAdvice
 	}
 }
@@ -267,8 +266,7 @@ func (r *Result) retention(t *messenger.Transport) time.Duration {
 const retentionAdvice = `We recommend that Symfony keeps records for a year, which leaves more time to fix an operator outage:
   1. In messenger.yaml, set "inbox: {retention: 31536000}" on each transport with an inbox, and deploy it.
   2. Then set "retention: {applicationPeriod: 365d}" in the spec below.
-By default the operator still prunes records after 7 days, unless it finds their messages in a queue.
-So declare every failure queue that is outside the inbox table's PostgreSQL schema.`
+The table then holds a year of records, unless you also set a shorter spec.retention.period.`
 
 // importSchemaPolicy leaves the table to Doctrine migrations. If the operator created it first, the
 // application's next migration would fail on its CREATE TABLE.
@@ -310,16 +308,30 @@ func (r *Result) importDiscards() {
 	}
 }
 
-// choosePeriod writes a period that exceeds the default into the manifest, so that reviewers see it.
-func (r *Result) choosePeriod() {
-	const period = redelivery.DefaultInboxRetention
-	needed, bounded := policy.Requirement(r.Spec).Recommended(int64(r.Spec.Retention.MarginPercent), period)
-	if bounded && needed > period {
-		r.shared.set("retention.period", needed, nil, nil)
-		r.Spec.Retention.Period = &v1alpha1.Duration{}
-		r.Spec.Retention.Period.Duration.Duration = needed
+// minOfferedPeriod keeps the table small, and still leaves weeks to notice a wrong manifest.
+const minOfferedPeriod = 30 * 24 * time.Hour
+
+// offerPeriod offers a period that is shorter than the default. It is only a comment, because deleting
+// records that Symfony would keep must be the user's decision.
+func (r *Result) offerPeriod() {
+	required, bounded := policy.Requirement(r.Spec).Recommended(int64(r.Spec.Retention.MarginPercent), 0)
+	// r.Spec lacks the fields that the user has to fill in, so its window may be too short.
+	hasPlaceholder := slices.ContainsFunc(r.transports, func(s *section) bool { return s.required != "" })
+	if !bounded || hasPlaceholder || r.Unsupported != nil {
+		return
 	}
+	days := daysRoundedUp(max(minOfferedPeriod, required))
+	if days >= daysRoundedUp(policy.Period(r.Spec)) {
+		return
+	}
+	// No space follows the #, so that removing this one character leaves the right indentation.
+	r.periodOffer = fmt.Sprintf("#period: %dd", days)
+	r.note("The manifest sets no period, so records are kept almost as long as Symfony keeps them. " +
+		"To keep the table small, declare every failure queue, run inbox lint -f in every deployment, " +
+		"and then remove the # before period.")
 }
+
+func daysRoundedUp(d time.Duration) int { return int(math.Ceil(d.Hours() / 24)) }
 
 func (r *Result) noteAssumptions() {
 	for _, name := range policy.UnusedFailureTransports(r.Spec) {

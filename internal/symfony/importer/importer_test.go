@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/manifest"
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/symfony/messenger"
@@ -133,6 +134,40 @@ func TestImport_CommentsOnCodeWithoutSuspending(t *testing.T) {
 	must.Contain(t, text, "# src/A kind: Secret", "uses BatchHandlerInterface.", "batchHandlers: true",
 		"# src/B.php and 2 other files use DispatchAfterCurrentBusStamp.", "dispatchesAfterCurrentBus")
 	must.Equal(t, reflect.DeepEqual(result.Spec, plain.Spec), true, text)
+}
+
+func TestImport_OffersPeriodOnlyAsComment(t *testing.T) {
+	const (
+		year    = "inbox: {retention: 31536000}"
+		scanned = "'doctrine://default?queue_name=failed'"
+		slow    = ", retry_strategy: {max_retries: 1, delay: 3456000000, jitter: 0}" // 40 days
+	)
+	for name, test := range map[string]struct{ settings, failed, want string }{
+		"a year":               {year, scanned, "30d"},
+		"long window":          {year + slow, scanned, "46d"},
+		"just below default":   {"inbox: {retention: 2613601}", scanned, "30d"},
+		"equal to default":     {"inbox: {retention: 2613600}", scanned, ""}, // 30 days and 6 hours
+		"window above default": {"inbox: {retention: 3888000}" + slow, scanned, ""},
+		"seven days":           {"inbox: true" + slow, scanned, ""},
+		"unbounded":            {year, "'amqp://h'", ""},
+		"replay window to set": {year, "{dsn: 'redis://h/f', options: {delete_after_ack: false}}", ""},
+	} {
+		config := load(t, "a: {dsn: 'doctrine://default', failure_transport: f, "+test.settings+"}, f: "+test.failed)
+		result, text := render(t, config, Options{})
+		must.Equal(t, result.Spec.Retention.Period, nil, name)
+		must.Equal(t, strings.Contains(result.Messages(), "remove the # before period"), test.want != "", name)
+		if test.want == "" {
+			must.Equal(t, strings.Contains(text, "period:"), false, name, text)
+			continue
+		}
+		must.Contain(t, text, "\n    #period: "+test.want+"\n  transports:\n")
+
+		accepted := must.Get(manifest.Parse("m", []byte(strings.Replace(text, "#period", "period", 1)))).Or(t)[0]
+		spec := &accepted.Spec
+		must.Equal(t, policy.Period(spec), must.Get(v1alpha1.ParseDuration(test.want)).Or(t), name)
+		must.Equal(t, policy.RetentionSafe(spec, policy.Requirement(spec)).Reason, v1alpha1.ReasonSucceeded, name)
+		must.EqualList(t, must.Get(Compare(config, accepted)).Or(t), nil, name)
+	}
 }
 
 func TestImport_RequiresReplayWindow(t *testing.T) {

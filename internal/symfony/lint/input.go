@@ -79,7 +79,8 @@ var manifestDiffers = &Rule{
 	ID:       "manifest-differs",
 	Severity: Error,
 	Summary:  "The manifest differs from the configuration, so the operator may delete records that are needed.",
-	Fix:      "Correct whichever of the two is wrong. inbox import prints the manifest that matches the configuration.",
+	Fix: "Correct whichever of the two is wrong. " +
+		"inbox import prints a matching manifest, but without your edits, such as spec.retention.period.",
 	check: func(s *subject, report reporter) {
 		for _, d := range s.differences {
 			if !d.Unconfirmed {
