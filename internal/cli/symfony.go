@@ -118,7 +118,7 @@ func newLintCommand() *cobra.Command {
 		Use:   "lint [FILE...] [-f MANIFEST]",
 		Short: "Find inbox mistakes in Symfony's configuration",
 		Long: `Reports settings and handlers that make an inbox ineffective or unsafe, grouped by rule. It exits
-with 1 if it finds an error.
+with 1 if it finds an error. With --strict, a warning or a note has the same effect.
 
 With -f, it also compares the manifest with the values that inbox import would write. A value that
 only lengthens the window is accepted. To accept other differences, list their paths in the
@@ -145,7 +145,7 @@ annotation ` + importer.KeepAnnotation + `, separated by commas.` + symfonyInput
 	command.Flags().StringArrayVarP(&flags.manifests, "filename", "f", nil, "a manifest to compare; may be repeated")
 	command.Flags().StringVarP(&format, "output", "o", outputText, "output format: text or json")
 	command.Flags().StringSliceVar(&ignore, "ignore", nil, "rules to skip, separated by commas")
-	command.Flags().BoolVar(&strict, "strict", false, "also fail on notes, which mark skipped checks")
+	command.Flags().BoolVar(&strict, "strict", false, "also fail on warnings and notes")
 	return command
 }
 
@@ -162,7 +162,7 @@ func printLintReport(out io.Writer, report lint.Report, format string, strict bo
 	if err != nil {
 		return err
 	}
-	failsStrictly := strict && report.Count(lint.Note) > 0
+	failsStrictly := strict && len(report.Findings) > 0
 	if report.Count(lint.Error) > 0 || failsStrictly {
 		return errors.New("lint failed")
 	}
