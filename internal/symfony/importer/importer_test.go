@@ -132,7 +132,7 @@ func TestImport_CommentsOnCodeWithoutSuspending(t *testing.T) {
 	config.Code.AfterCurrentBus = []messenger.Position{{File: "src/B.php"}, {File: "src/C.php"}, {File: "src/D.php"}}
 	result, text := render(t, config, Options{})
 	must.Contain(t, text, "# src/A kind: Secret", "uses BatchHandlerInterface.", "batchHandlers: true",
-		"# src/B.php and 2 other files use DispatchAfterCurrentBusStamp.", "dispatchesAfterCurrentBus")
+		"# src/B.php and 2 other files use DispatchAfterCurrentBusStamp.", "# Remove the stamp, or send", "dispatchesAfterCurrentBus")
 	must.Equal(t, reflect.DeepEqual(result.Spec, plain.Spec), true, text)
 }
 

@@ -68,7 +68,8 @@ func codeComment(code messenger.Code) string {
 	}
 	if len(code.AfterCurrentBus) > 0 {
 		lines = append(lines, describeUses(code.AfterCurrentBus, messenger.AfterCurrentBusStamp),
-			"Give each target an outbox, and list the targets in dispatchesAfterCurrentBus of the handler's transport.")
+			"Remove the stamp, or send the message to a transport with an outbox.",
+			"List that transport in dispatchesAfterCurrentBus of the handler's transport.")
 	}
 	return strings.Join(lines, "\n")
 }

@@ -27,9 +27,9 @@ var batchHandler = &Rule{
 var dispatchAfterCurrentBus = &Rule{
 	ID:       "dispatch-after-current-bus",
 	Severity: Warning,
-	Summary:  "With an inbox, a handler fails if it dispatches after the current bus, unless every target has an outbox.",
-	Fix: "Give each target transport an outbox, in Symfony and in the manifest. " +
-		"Then list the targets in dispatchesAfterCurrentBus of the handler's transport, and pass the manifest with -f. " +
+	Summary:  "With an inbox, a dispatch after the current bus fails if the message has no transport, or one without an outbox.",
+	Fix: "Remove the stamp, or send the message to a transport with an outbox. " +
+		"List that transport in dispatchesAfterCurrentBus of the handler's transport, and pass the manifest with -f. " +
 		"If this code never runs on a transport with an inbox, pass --ignore dispatch-after-current-bus to inbox lint.",
 	check: func(s *subject, report reporter) {
 		if s.declares(func(t v1alpha1.Transport) bool { return len(t.DispatchesAfterCurrentBus) > 0 }) {
