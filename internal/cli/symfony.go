@@ -17,7 +17,7 @@ import (
 
 const symfonyInputHelp = `
 
-Without a FILE, the command reads the YAML files, .env files and src directory of the project, which
+Without a FILE, the command reads the YAML files, .env files and PHP classes of the project, which
 is the working directory by default. To include the settings of bundles and PHP files, add --console,
 the only option that runs application code. Or pass the output of "bin/console debug:config messenger
 --env=prod" as FILE (- for standard input). With a FILE, the project is read only with --project or

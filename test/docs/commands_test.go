@@ -132,7 +132,7 @@ func TestSymfonyGuides_RunAsDocumented(t *testing.T) {
 	terminal.run(t, command{"cat deploy/inbox.yaml", imported})
 
 	must.Succeed(t, os.WriteFile(filepath.Join(dir, "deploy", "inbox.yaml"), []byte(annotated), 0o600))
-	terminal.run(t, command{"inbox lint -f deploy/inbox.yaml", "Taken from ...\nerrors: 0, warnings: 0, notes: 0"})
+	terminal.run(t, command{"inbox lint -f deploy/inbox.yaml", "Taken from ...\nerrors: 0, warnings: 0, notes: 0 (searched src)"})
 }
 
 // coveringTest returns the test that coveredBy names for the longest prefix of a command.

@@ -2,7 +2,7 @@
 name: inbox
 on:
   pull_request:
-    paths: ['config/**', 'src/**', '.env*', composer.lock, deploy/inbox.yaml]
+    paths: ['config/**', '**.php', '.env*', 'composer.*', deploy/inbox.yaml]
 permissions:
   contents: read
 jobs:

@@ -3,7 +3,7 @@ inbox:
   stage: test
   image: golang:1.26
   rules:
-  - changes: ['config/**/*', 'src/**/*', '.env*', composer.lock, deploy/inbox.yaml]
+  - changes: ['config/**/*', '**/*.php', '.env*', 'composer.*', deploy/inbox.yaml]
   before_script: # until a version is published, use the binary from "make build" instead
   - go install github.com/messaginginbox/operator/cmd/inbox@latest
   script:

@@ -8,7 +8,7 @@ repos:
     language: system
     pass_filenames: false
     verbose: true # shows warnings, which do not fail the hook
-    files: ^(config/|src/|\.env|deploy/inbox\.yaml)
+    files: ^(config/|.*\.php$|\.env|composer\.json|deploy/inbox\.yaml)
   - id: inbox-check
     name: the resource would be Ready
     entry: inbox check -f deploy/inbox.yaml

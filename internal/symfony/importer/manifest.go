@@ -67,8 +67,13 @@ func codeComment(code messenger.Code) string {
 			`Make each batch handler idempotent, and set "batchHandlers: true" on its transport.`)
 	}
 	if len(code.AfterCurrentBus) > 0 {
-		lines = append(lines, describeUses(code.AfterCurrentBus, messenger.AfterCurrentBusStamp),
-			"Remove the stamp, or send the message to a transport with an outbox.",
+		lines = append(lines, describeUses(code.AfterCurrentBus, messenger.AfterCurrentBusStamp))
+	}
+	if len(code.Chains) > 0 {
+		lines = append(lines, describeUses(code.Chains, messenger.ChainStamp))
+	}
+	if len(code.AfterCurrentBus) > 0 || len(code.Chains) > 0 {
+		lines = append(lines, "Remove the stamp, or send the message to a transport with an outbox.",
 			"List that transport in dispatchesAfterCurrentBus of the handler's transport.")
 	}
 	return strings.Join(lines, "\n")

@@ -38,6 +38,9 @@ var dispatchAfterCurrentBus = &Rule{
 		for _, at := range s.Code.AfterCurrentBus {
 			report(at, "uses %s", messenger.AfterCurrentBusStamp)
 		}
+		for _, at := range s.Code.Chains {
+			report(at, "uses %s, whose steps are dispatched after the current bus", messenger.ChainStamp)
+		}
 	},
 }
 
@@ -51,8 +54,8 @@ var codeNotSearched = &Rule{
 	ID:       "code-not-searched",
 	Severity: Note,
 	Summary:  "Some PHP code was not searched for batch handlers and dispatches after the current bus.",
-	Fix: "Search that code for " + messenger.BatchHandlerInterface + " and " + messenger.AfterCurrentBusStamp +
-		" yourself. Then pass --ignore code-not-searched to inbox lint.",
+	Fix: "Search that code for " + messenger.BatchHandlerInterface + ", " + messenger.AfterCurrentBusStamp +
+		" and " + messenger.ChainStamp + " yourself. Then pass --ignore code-not-searched to inbox lint.",
 	check: func(s *subject, report reporter) {
 		for _, skipped := range s.Code.Skipped {
 			report(skipped.At, "%s", skipped.Reason)

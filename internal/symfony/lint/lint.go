@@ -73,6 +73,8 @@ type Report struct {
 	// Unconfirmed describes the manifest's values that the files lack, but that a bundle may add. They
 	// are no findings, because they must not fail a pipeline that has no PHP.
 	Unconfirmed []string `json:"unconfirmed,omitempty"`
+	// Searched lists the directories whose PHP files were searched.
+	Searched []string `json:"searched,omitempty"`
 }
 
 // Run applies all rules except those whose IDs are in ignore. resources may be empty.
@@ -83,7 +85,7 @@ func Run(config *messenger.Configuration, resources []*v1alpha1.MessagingInbox, 
 		}
 	}
 	s := newSubject(config, resources)
-	report := Report{Findings: []Finding{}}
+	report := Report{Findings: []Finding{}, Searched: config.Code.Directories}
 	for _, rule := range Rules() {
 		explained := slices.ContainsFunc(report.Findings, func(f Finding) bool { return slices.Contains(rule.Causes, f.Rule) })
 		if explained || slices.Contains(ignore, rule.ID) {
@@ -101,9 +103,8 @@ func Run(config *messenger.Configuration, resources []*v1alpha1.MessagingInbox, 
 
 // ForImport returns the findings that inbox import prints: all but the one that its manifest resolves.
 func (r Report) ForImport() Report {
-	return Report{Findings: slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool {
-		return f.Rule == failureQueueNotRenewed
-	})}
+	r.Findings = slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool { return f.Rule == failureQueueNotRenewed })
+	return r
 }
 
 // Count returns the number of findings with a severity.
@@ -130,8 +131,11 @@ func (r Report) String() string {
 	for _, line := range r.Unconfirmed {
 		fmt.Fprintf(&out, "Unconfirmed: %s. To see whether a bundle adds it, add --console.\n", line)
 	}
-	fmt.Fprintf(&out, "errors: %d, warnings: %d, notes: %d\n", r.Count(Error), r.Count(Warning), r.Count(Note))
-	return out.String()
+	fmt.Fprintf(&out, "errors: %d, warnings: %d, notes: %d", r.Count(Error), r.Count(Warning), r.Count(Note))
+	if len(r.Searched) > 0 {
+		fmt.Fprintf(&out, " (searched %s)", display.OneLine(strings.Join(r.Searched, ", ")))
+	}
+	return out.String() + "\n"
 }
 
 // subject is the input of the rules.

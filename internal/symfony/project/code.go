@@ -15,9 +15,6 @@ import (
 	"github.com/messaginginbox/operator/internal/symfony/messenger"
 )
 
-// codeDirectory holds the application's own classes.
-const codeDirectory = "src"
-
 // searchLimits bounds the search of the PHP files.
 type searchLimits struct {
 	// entries limits the number of files and directories, and depth limits their nesting.
@@ -41,22 +38,45 @@ type codeSearch struct {
 // searchCode finds the classes that change how an inbox works, and lists the files that it skipped.
 func (d *directory) searchCode(limits searchLimits) messenger.Code {
 	s := &codeSearch{dir: d, limits: limits, found: messenger.Code{Searched: true}}
-	info, err := fs.Lstat(d.files, codeDirectory)
-	if err != nil {
-		s.skipUnreadable(codeDirectory, err)
-		return s.found
-	}
-	if err = s.visit(codeDirectory, info.Mode()); err != nil {
-		s.skip(codeDirectory, "the search stopped, because "+err.Error())
+	for _, name := range s.codeDirectories() {
+		s.search(name)
 	}
 	return s.found
 }
 
+// search searches one of the application's code directories.
+func (s *codeSearch) search(name string) {
+	// Check the parents too, because a link among them could lead into vendor.
+	current := ""
+	for element := range strings.SplitSeq(name, "/") {
+		current = path.Join(current, element)
+		info, err := fs.Lstat(s.dir.files, current)
+		switch {
+		case err != nil:
+			s.skipUnreadable(name, err)
+			return
+		case info.Mode()&fs.ModeSymlink != 0:
+			s.skip(name, linkNotFollowed)
+			return
+		case !info.IsDir():
+			s.skip(name, "not a directory")
+			return
+		}
+	}
+	s.found.Directories = append(s.found.Directories, name)
+	if err := s.visitDirectory(name); err != nil {
+		s.skip(name, "the search stopped, because "+err.Error())
+	}
+}
+
+const linkNotFollowed = "symbolic links are not followed"
+
 // visit searches a file or directory. It returns an error only if the whole search must stop.
 func (s *codeSearch) visit(name string, mode fs.FileMode) error {
 	switch {
+	case path.Base(name) == vendorDirectory:
 	case mode&fs.ModeSymlink != 0:
-		s.skip(name, "symbolic links are not followed")
+		s.skip(name, linkNotFollowed)
 	case mode.IsDir():
 		return s.visitDirectory(name)
 	case path.Ext(name) != ".php":
@@ -132,6 +152,9 @@ func (s *codeSearch) visitFile(name string) error {
 		}
 		if line := lineOfUse(content, messenger.AfterCurrentBusStamp); line > 0 {
 			s.found.AfterCurrentBus = append(s.found.AfterCurrentBus, s.position(name, line))
+		}
+		if line := lineOfUse(content, messenger.ChainStamp); line > 0 {
+			s.found.Chains = append(s.found.Chains, s.position(name, line))
 		}
 	}
 	return nil

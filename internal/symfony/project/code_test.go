@@ -79,6 +79,35 @@ func TestSearchCode_ReportsWhatItSkips(t *testing.T) {
 	}
 }
 
+func TestSearchCode_SearchesAutoloadDirectories(t *testing.T) {
+	handler := &fstest.MapFile{Data: []byte(batchHandler)}
+	for psr4, want := range map[string]struct{ directories, found string }{
+		`{}`:                              {"src", "src/A.php:2"},
+		`{"A": "lib/"}`:                   {"lib", "lib/b/B.php:2"},
+		`{"A": ["src", "./lib/b"]}`:       {"lib/b src", "lib/b/B.php:2\nsrc/A.php:2"},
+		`{"A": ["lib/b", "lib", "lib/"]}`: {"lib", "lib/b/B.php:2"},
+		`{"A": "src", "": ""}`:            {".", "lib/b/B.php:2\nsrc/A.php:2\nlink: symbolic links are not followed"},
+		`{"A": "src", "B": "gone"}`:       {"src", "src/A.php:2\ngone: file does not exist"},
+		`{"A": "src/A.php"}`:              {"", "src/A.php: not a directory"},
+		`{"A": "link/c"}`:                 {"", "link/c: symbolic links are not followed"},
+		`{"A": "src/../vendor/c"}`:        {"", `composer.json: "vendor/c" is in vendor`},
+		`{"A": "../src"}`:                 {"", `composer.json: "../src" is outside the project`},
+		`{"A": "/src"}`:                   {"", `composer.json: "/src" is outside the project`},
+		`{"A": 1}`:                        {"src", "src/A.php:2\ncomposer.json: autoload.psr-4 cannot be parsed"},
+	} {
+		dir := &directory{path: ".", files: fstest.MapFS{
+			"composer.json":  {Data: []byte(`{"autoload": {"psr-4": ` + psr4 + `}, "autoload-dev": {"psr-4": {"T": "tests"}}}`)},
+			"src/A.php":      handler,
+			"lib/b/B.php":    handler,
+			"vendor/c/C.php": handler,
+			"link":           {Mode: fs.ModeSymlink, Data: []byte("vendor")},
+		}}
+		code := dir.searchCode(defaultSearchLimits)
+		must.Equal(t, strings.Join(code.Directories, " "), want.directories, psr4)
+		must.Equal(t, summarize(code), want.found, psr4)
+	}
+}
+
 func TestLoad_FollowsNoLinksInCode(t *testing.T) {
 	writeFiles(t, map[string]string{"app/config/services.yaml": withDSN("sync://"), "app/lib/A.php": batchHandler})
 	must.Succeed(t, os.Symlink("lib", "app/src"))
