@@ -93,7 +93,7 @@ func TestCronGuide_RenewsForRedis(t *testing.T) {
 	r.requireRenewedRecord(t)
 	must.Equal(t, r.hold(t).Round(24*time.Hour), 48*time.Hour, "first hold")
 
-	r.terminal.run(t, command{"inbox lint -f inbox.yaml", "errors: 0, warnings: 0, notes: 0"})
+	r.terminal.run(t, command{"inbox lint -f inbox.yaml", "errors: 0, warnings: 0, notes: 0 (searched src)"})
 	r.installDocker(t, "")
 	r.follow(t, "8. Schedule and monitor it")
 	must.Equal(t, len(r.crontab), 2, "lines of the crontab, with and without Compose")

@@ -129,7 +129,7 @@ func TestReadme_StepsFitOrdinaryApplication(t *testing.T) {
 	for _, c := range []command{
 		importer,
 		{"cat inbox.yaml", "...\n- name: sync\n...\nmaxRetries: 5\n..."},
-		{linter.text, "...\nsrc/Indexer.php:3...\n...\nerrors: 0, warnings: 1, notes: 0"},
+		{linter.text, "...\nsrc/Indexer.php:3...\n...\nerrors: 0, warnings: 1, notes: 0 (searched src)"},
 		{text: `sed -i 's/^    - name: async$/&\n      batchHandlers: true/' inbox.yaml`},
 		linter,
 		{text: "inbox check -f inbox.yaml"},
