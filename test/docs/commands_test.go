@@ -106,6 +106,7 @@ func TestSymfonyGuides_RunAsDocumented(t *testing.T) {
 	}
 	dir := t.TempDir()
 	must.Succeed(t, os.CopyFS(dir, os.DirFS("testdata/application")))
+	must.Succeed(t, os.WriteFile(filepath.Join(dir, ".env.local"), nil, 0o600))
 	terminal := newShell(t, dir)
 	for _, page := range []string{importGuide, lintGuide} {
 		commands := parseCommands(t, page)
@@ -133,6 +134,41 @@ func TestSymfonyGuides_RunAsDocumented(t *testing.T) {
 
 	must.Succeed(t, os.WriteFile(filepath.Join(dir, "deploy", "inbox.yaml"), []byte(annotated), 0o600))
 	terminal.run(t, command{"inbox lint -f deploy/inbox.yaml", "Taken from ...\nerrors: 0, warnings: 0, notes: 0 (searched src)"})
+}
+
+// In each place, the failure queue moves to Redis through the variable that the guide says lint sees there.
+func TestLintGuide_StopsDeploymentAfterQueueMoved(t *testing.T) {
+	t.Parallel()
+	const (
+		doctrine = "FAILED_DSN=doctrine://default?queue_name=failed"
+		redis    = "FAILED_DSN=redis://redis/failed"
+	)
+	commands := commandsIn(t, section(t, lintGuide, "In every deployment"))
+	ci, script := commands[0].text, commands[1].text
+	build := search(t, `(?m)^RUN (.+)$`, lintGuide)[0].text
+	for name, place := range map[string]struct{ line, move string }{
+		"CI":            {ci, "echo " + redis + " >>.env"},
+		"deploy script": {script, "echo " + redis + " >>.env.local"},
+		"Dockerfile":    {build, "echo " + redis + " >>.env.prod"},
+		"--set-env":     {ci + ` --set-env "$variable"`, "variable=" + redis},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			// Like a build, the deployment has no database and no environment.
+			deploy := `env -i PATH="$PATH" variable="$variable" sh -c '` + place.line + `'`
+			terminal := newShell(t, readmeApplication(t))
+			for _, c := range []command{
+				{text: `sed -i "s/failed: .*/failed: '%env(FAILED_DSN)%'/" config/packages/messenger.yaml`},
+				{text: "variable='" + doctrine + `'; echo "$variable" >>.env`},
+				{text: "touch .env.local && mkdir deploy && mv inbox.yaml deploy/"},
+				{text: deploy},
+				{text: place.move},
+				{deploy, "...\n... failed/type is redis in the configuration...\n...\ninbox: lint failed"},
+			} {
+				terminal.run(t, c)
+			}
+		})
+	}
 }
 
 // coveringTest returns the test that coveredBy names for the longest prefix of a command.

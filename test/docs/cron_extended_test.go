@@ -59,6 +59,20 @@ func TestCronGuide_RunsAsDocumented(t *testing.T) {
 	must.Get(os.Stat(watched)).Fails(t, "no such file")
 }
 
+func TestCronGuide_DeletesEarlyOnlyAfterLastStep(t *testing.T) {
+	t.Parallel()
+	r := newCronReader(t)
+	r.follow(t, "1. Install the CLI", "2. Enable Symfony's inbox", "3. Write the manifest")
+	r.deploy(t)
+	r.follow(t, "6. Set the database URL", "7. Run it once", "8. Schedule and monitor it")
+	ageLeases(t, r.database, time.Hour) // ends the hold
+	prune := func() { must.Equal(t, r.runFromCron(t, r.crontab[0], 0), "", "output of a healthy run") }
+
+	must.EqualList(t, survivorsOf(t, r.database, prune, "finished", "waiting"), []string{"finished", "waiting"})
+	r.follow(t, "10. Keep the table small")
+	must.EqualList(t, survivorsOf(t, r.database, prune, "finished", "waiting"), []string{"waiting"})
+}
+
 func TestCronGuide_RunsWithCompose(t *testing.T) {
 	t.Parallel()
 	r := newCronReader(t)

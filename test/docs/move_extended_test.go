@@ -20,14 +20,9 @@ import (
 const (
 	contractPage = "docs/concepts/contract.md"
 	renewalPage  = "docs/concepts/renewal.md"
-	// completeManifest matches the YAML block of a whole manifest.
-	completeManifest = "(?s)```yaml\n(apiVersion: messaginginbox.*?)```"
 )
 
-var (
-	leaseTime      = regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:]{8}Z`)
-	documentedDate = regexp.MustCompile(`\d{4}-\d\d-\d\d(T[\d:]{8}Z)?`)
-)
+var documentedDate = regexp.MustCompile(`\d{4}-\d\d-\d\d(T[\d:]{8}Z)?`)
 
 // leasedInbox is an application's database, and a terminal in which the CLI uses it. The inbox has 1,000
 // records that are 40 days old. The message of the first waits in the failure queue.
@@ -70,22 +65,15 @@ func (i leasedInbox) follow(t *testing.T, commands []command) {
 	}
 }
 
-// ageLeases moves every time in the lease rows into the past.
-func (i leasedInbox) ageLeases(t *testing.T, age time.Duration) {
-	t.Helper()
-	conn := pgtest.Connect(t, i.url)
-	for _, id := range pgtest.Values[string](t, conn, "SELECT message_id FROM messenger_inbox WHERE consumer = $1", lease.TransportName) {
-		aged := leaseTime.ReplaceAllStringFunc(id, func(text string) string {
-			return must.Get(time.Parse(time.RFC3339, text)).Or(t).Add(-age).Format(time.RFC3339)
-		})
-		must.Get(conn.Exec(t.Context(),
-			"UPDATE messenger_inbox SET message_id = $2, handled_at = handled_at - $3::interval WHERE message_id = $1", id, aged, age)).Or(t)
-	}
-}
-
 func (i leasedInbox) records(t *testing.T) int {
 	t.Helper()
 	return pgtest.ValueAt[int](t, i.url, "SELECT count(*) FROM messenger_inbox WHERE consumer = 'async'")
+}
+
+// smallTableManifest returns the README's manifest after the last step, which sets a period of 30 days.
+func smallTableManifest(t *testing.T) string {
+	t.Helper()
+	return withShorterPeriod(t, readme, search(t, manifestBlock, readme)[0].text)
 }
 
 // moveCommands returns the CLI commands of the guide's two sections that have any.
@@ -101,7 +89,7 @@ func moveCommands(t *testing.T) (rename, trial []command) {
 
 func TestMoveGuide_RenamesManifestWithoutRelease(t *testing.T) {
 	t.Parallel()
-	i, manifest := newLeasedInbox(t), search(t, completeManifest, "README.md")[0].text
+	i, manifest := newLeasedInbox(t), smallTableManifest(t)
 	i.use(t, manifest, "orders")
 	i.prune(t)
 
@@ -109,17 +97,17 @@ func TestMoveGuide_RenamesManifestWithoutRelease(t *testing.T) {
 	rename, _ := moveCommands(t)
 	i.follow(t, rename)
 
-	i.ageLeases(t, 24*time.Hour)
+	ageLeases(t, i.url, 24*time.Hour)
 	i.prune(t)
 	must.Equal(t, i.records(t), 1000, "records while the old lease counts")
-	i.ageLeases(t, 2*time.Hour)
+	ageLeases(t, i.url, 2*time.Hour)
 	i.prune(t)
 	must.Equal(t, i.records(t), 1, "records after 26 hours")
 }
 
 func TestMoveGuide_CleansUpAfterTrial(t *testing.T) {
 	t.Parallel()
-	i, manifest := newLeasedInbox(t), search(t, completeManifest, "README.md")[0].text
+	i, manifest := newLeasedInbox(t), smallTableManifest(t)
 	i.use(t, manifest, "trial")
 	i.terminal.run(t, command{"inbox audit", "Table public.messenger_inbox: ...\n...\ninbox: a retry may repeat work"})
 	for _, harmless := range []string{"inbox check -f inbox.yaml", "inbox prune --dry-run -f inbox.yaml"} {
@@ -134,7 +122,7 @@ func TestMoveGuide_CleansUpAfterTrial(t *testing.T) {
 	i.use(t, manifest, "orders")
 	for range 2 { // Cron runs the real manifest while the trial's lease ages.
 		i.terminal.run(t, refused)
-		i.ageLeases(t, 13*time.Hour)
+		ageLeases(t, i.url, 13*time.Hour)
 	}
 
 	_, trial := moveCommands(t)
@@ -144,29 +132,29 @@ func TestMoveGuide_CleansUpAfterTrial(t *testing.T) {
 	must.Equal(t, pgtest.ValueAt[int](t, i.url, countRows), 1, "rows without the leases")
 }
 
-func TestContract_LongerPeriodKeepsRecordsUnlessAnotherIsShorter(t *testing.T) {
+func TestContract_ShorterPeriodWins(t *testing.T) {
 	t.Parallel()
 	i := newLeasedInbox(t)
 	pgtest.ExecuteAt(t, i.url, `INSERT INTO messenger_inbox VALUES ('async', 'unseen', now() - interval '29 days')`)
 	pruneAfterHold := func() {
 		i.prune(t)
-		i.ageLeases(t, time.Hour)
+		ageLeases(t, i.url, time.Hour)
 		i.prune(t)
 	}
 
-	i.use(t, search(t, completeManifest, contractPage)[0].text, "orders")
+	i.use(t, search(t, manifestBlock, readme)[0].text, "orders")
 	pruneAfterHold()
-	must.Equal(t, i.records(t), 2, "records with a period of 30 days")
+	must.Equal(t, i.records(t), 1001, "records with the default period")
 
-	i.use(t, search(t, completeManifest, "README.md")[0].text, "second")
+	i.use(t, smallTableManifest(t), "second")
 	pruneAfterHold()
-	must.Equal(t, i.records(t), 1, "records after a run with the default period")
+	must.Equal(t, i.records(t), 2, "records after a run with a period of 30 days")
 }
 
 func TestContract_OnlyPlainRestoreCollidesOnLease(t *testing.T) {
 	t.Parallel()
 	i := newLeasedInbox(t)
-	i.use(t, search(t, completeManifest, contractPage)[0].text, "orders")
+	i.use(t, smallTableManifest(t), "orders")
 	i.prune(t)
 	i.terminal.run(t, command{text: `URL="$INBOX_DATABASE_URL"; pg_dump --format=custom --file=backup.dump "$URL"`})
 	pgtest.ExecuteAt(t, i.url, "DELETE FROM messenger_inbox WHERE consumer = 'async'")
@@ -190,12 +178,12 @@ func TestRenewalPage_DeclaresAndExcludesCopies(t *testing.T) {
 		`UPDATE messenger_messages_parked SET headers = '{"message_id":"2"}'`,
 		`CREATE TABLE messenger_messages_backup (LIKE messenger_messages INCLUDING ALL)`,
 		`INSERT INTO messenger_messages_backup (queue_name, headers, body) VALUES ('failed', '{"message_id":"3"}', '{}')`)
-	lines := []string{search(t, completeManifest, contractPage)[0].text}
+	lines := []string{smallTableManifest(t)}
 	for _, transport := range search(t, "(?s)```yaml\n(.*?)```", renewalPage) {
 		lines = append(lines, transport.text)
 	}
 
-	i.use(t, strings.Join(lines, "  "), "orders")
+	i.use(t, strings.Join(lines, "    "), "orders")
 	i.prune(t)
 
 	must.Equal(t, pgtest.ValueAt[string](t, i.url, `SELECT string_agg(message_id, ' ' ORDER BY message_id) FROM messenger_inbox

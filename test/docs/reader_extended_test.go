@@ -56,6 +56,8 @@ func (r *reader) do(t *testing.T, b block) {
 			must.Equal(t, isHourly, true, line)
 			r.crontab = append(r.crontab, job)
 		}
+	case "diff":
+		shortenPeriod(t, r.page, r.app)
 	case "dockerfile":
 		r.dockerfile = b.text
 	default:

@@ -31,6 +31,31 @@ func readmeApplication(t *testing.T) string {
 	return dir
 }
 
+// withShorterPeriod edits a manifest as the diff in a page's step "Keep the table small" shows.
+func withShorterPeriod(t *testing.T, page, manifest string) string {
+	t.Helper()
+	var before, after strings.Builder
+	for line := range strings.Lines(search(t, "(?s)```diff\n(.*?)```", page)[0].text) {
+		marker, text := line[0], line[1:]
+		if marker != '+' {
+			before.WriteString(text)
+		}
+		if marker != '-' {
+			after.WriteString(text)
+		}
+	}
+	must.Contain(t, manifest, before.String())
+	return strings.Replace(manifest, before.String(), after.String(), 1)
+}
+
+// shortenPeriod makes that edit in a directory's inbox.yaml.
+func shortenPeriod(t *testing.T, page, dir string) {
+	t.Helper()
+	file := filepath.Join(dir, "inbox.yaml")
+	manifest := string(must.Get(os.ReadFile(file)).Or(t))
+	must.Succeed(t, os.WriteFile(file, []byte(withShorterPeriod(t, page, manifest)), 0o600))
+}
+
 // setupStep is a section of a page that a new user of the operator follows.
 type setupStep struct {
 	page, title string
@@ -41,6 +66,7 @@ type setupStep struct {
 // These sections of the README need messages.
 const (
 	firstRecordStep = "8. See the first record"
+	smallTableStep  = "9. Keep the table small"
 	auditStep       = "Which failed messages can I retry?"
 )
 
@@ -54,6 +80,7 @@ var setupSteps = []setupStep{
 	{page: monitoringGuide, title: "Metrics and alerts"},
 	{page: readme, title: firstRecordStep, inApplication: true},
 	{page: readme, title: auditStep, inApplication: true},
+	{page: readme, title: smallTableStep, inApplication: true},
 	{page: installGuide, title: "Install the CLI"},
 	{page: installGuide, title: "Private registry"},
 	{page: installGuide, title: "Check the installation"},
@@ -92,12 +119,22 @@ func TestReadme_ExampleIsRightAsCopied(t *testing.T) {
 	terminal := newShell(t, readmeApplication(t))
 	for _, c := range []command{
 		{linter.text + " --strict", linter.output},
-		{"inbox check -f inbox.yaml", "...\nRetention: required 47h, application period 8760h, prune after 168h"},
+		{"inbox check -f inbox.yaml", "...\nRetention: required 47h, application period 8760h, prune after 8754h"},
 		importer,
 		{"cat inbox.yaml", search(t, manifestBlock, readme)[0].text},
 	} {
 		terminal.run(t, c)
 	}
+}
+
+func TestReadme_LastStepShortensPeriod(t *testing.T) {
+	t.Parallel()
+	dir := readmeApplication(t)
+	shortenPeriod(t, readme, dir)
+	_, linter := importAndLint(t)
+	terminal := newShell(t, dir)
+	terminal.run(t, linter)
+	terminal.run(t, command{"inbox check -f inbox.yaml", "...\nRetention: required 47h, application period 8760h, prune after 720h"})
 }
 
 func TestReadme_QuotesRefusalOfShortRetention(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/messaginginbox/operator/test/support/environment"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -35,6 +36,7 @@ func TestSetup_RenewsAndExposesMetrics(t *testing.T) {
 	terminal := newShell(t, root)
 	terminal.run(t, command{text: fmt.Sprintf(`sudo() { "$@"; }; export KUBECONFIG='%s' DATABASE_URL='%s' PATH="%s:%s:$PATH"`,
 		env.Kubeconfig, url, binaries, filepath.Dir(env.KubectlPath()))})
+	prune := func() { terminal.run(t, command{text: "kubectl inbox prune orders --now -n shop"}) }
 	for _, step := range setupSteps {
 		dir := env.Root()
 		if step.inApplication {
@@ -46,6 +48,10 @@ func TestSetup_RenewsAndExposesMetrics(t *testing.T) {
 			handleMessage(t, url)
 		case auditStep:
 			requireRenewal(t, terminal, url)
+		case smallTableStep:
+			ageLeases(t, url, 5*time.Minute) // ends the hold
+			must.EqualList(t, survivorsOf(t, url, prune, "finished", "order-1"), []string{"finished", "order-1"})
+			shortenPeriod(t, readme, application)
 		}
 		for _, c := range step.commands(t) {
 			c.text = strings.ReplaceAll(c.text, "/usr/local/bin", binaries)
@@ -53,6 +59,9 @@ func TestSetup_RenewsAndExposesMetrics(t *testing.T) {
 		}
 		if step.page == monitoringGuide {
 			requireMonitoring(t, env)
+		}
+		if step.title == smallTableStep {
+			must.EqualList(t, survivorsOf(t, url, prune, "finished", "order-1"), []string{"order-1"})
 		}
 	}
 

@@ -78,7 +78,7 @@ func TestAdministratorGuide_RunsBeforeTheInboxExists(t *testing.T) {
 	r.follow(t, "4. See what is at risk", "5. See what a run would change", "Removal")
 }
 
-// trialRecords inserts an expired record, and one for the failed message of newAdministrator.
+// trialRecords inserts a record without a message, and one for the failed message of newAdministrator.
 const trialRecords = `INSERT INTO messenger_inbox VALUES
 	('async', 'old', now() AT TIME ZONE 'utc' - interval '10 days 1 minute'),
 	('async', 'waiting', now() AT TIME ZONE 'utc' - interval '2 days')`

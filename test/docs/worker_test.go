@@ -3,11 +3,14 @@
 package docs
 
 import (
+	"regexp"
 	"testing"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/test/support/consumer"
 	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 // handleMessage sends a message to the transport async, and lets a worker handle it with Symfony's SQL.
@@ -17,4 +20,30 @@ func handleMessage(t *testing.T, databaseURL string) {
 	must.Succeed(t, shop.Publish(t.Context(), 1))
 	outcomes := must.Get(shop.Work(t.Context())).Or(t)
 	must.Equal(t, outcomes[consumer.Handled], 1, "handled messages")
+}
+
+// survivorsOf gives each message a record that is 300 days old, prunes, and returns the ids whose records are left.
+func survivorsOf(t *testing.T, databaseURL string, prune func(), ids ...string) []string {
+	t.Helper()
+	conn := pgtest.Connect(t, databaseURL)
+	must.Get(conn.Exec(t.Context(), `
+		INSERT INTO messenger_inbox SELECT 'async', unnest($1::text[]), now() - interval '300 days'
+		ON CONFLICT (consumer, message_id) DO UPDATE SET handled_at = excluded.handled_at`, ids)).Or(t)
+	prune()
+	return pgtest.Values[string](t, conn, "SELECT message_id FROM messenger_inbox WHERE message_id = ANY($1) ORDER BY 1", ids)
+}
+
+var leaseTime = regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:]{8}Z`)
+
+// ageLeases moves every time in the lease rows into the past.
+func ageLeases(t *testing.T, databaseURL string, age time.Duration) {
+	t.Helper()
+	conn := pgtest.Connect(t, databaseURL)
+	for _, id := range pgtest.Values[string](t, conn, "SELECT message_id FROM messenger_inbox WHERE consumer = $1", lease.TransportName) {
+		aged := leaseTime.ReplaceAllStringFunc(id, func(text string) string {
+			return must.Get(time.Parse(time.RFC3339, text)).Or(t).Add(-age).Format(time.RFC3339)
+		})
+		must.Get(conn.Exec(t.Context(),
+			"UPDATE messenger_inbox SET message_id = $2, handled_at = handled_at - $3::interval WHERE message_id = $1", id, aged, age)).Or(t)
+	}
 }
