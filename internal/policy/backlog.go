@@ -105,6 +105,9 @@ func (r *Resource) backlogRetention(observations Observations) time.Duration {
 	return *required
 }
 
+// BacklogPostponesDeletion reports whether a backlog keeps records for longer than the period.
+func (r *Resource) BacklogPostponesDeletion() bool { return r.State.Backlog > Period(&r.Spec) }
+
 // backlog warns about the longest wait, preferring messages whose records are not renewed.
 func (r *Resource) backlog(observations Observations) *v1alpha1.Warning {
 	var worst overdueWait
@@ -131,6 +134,8 @@ func (r *Resource) backlog(observations Observations) *v1alpha1.Warning {
 		warning.Critical = true
 		warning.HoldsDeletion = true
 		risk = "Symfony may delete its record meanwhile, so it can be handled twice. Nothing is pruned while it waits."
+	case r.BacklogPostponesDeletion():
+		risk = "Deletion is postponed, so that the retention still covers it."
 	case r.State.Required != nil:
 		risk = "The retention still covers it."
 	}

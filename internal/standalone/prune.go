@@ -26,8 +26,8 @@ type Pruning struct {
 	Run *runconfig.Config
 	// Refusal reports why no record may be deleted. It is nil if deletion is allowed.
 	Refusal *pruner.Report
-	// Warnings name what would otherwise keep records silently: transports that have records but are not
-	// declared, and leases that postpone deletion. They also name the declared tables that do not exist.
+	// Warnings name what would otherwise go unnoticed: undeclared transports, failed probes, missing tables,
+	// and a backlog or leases that postpone deletion.
 	Warnings []string
 	// Locks names the sessions that have locked the table, or is empty.
 	Locks string
@@ -72,15 +72,31 @@ func PlanPruning(ctx context.Context, inbox *v1alpha1.MessagingInbox, env runcon
 			}
 		}
 	}
-	coverage := meta.FindStatusCondition(decision.Status.Conditions, v1alpha1.ConditionCoverageComplete)
-	if coverage.Reason == v1alpha1.ReasonUncoveredRecords { // Cron must not mail the declared gaps every hour.
-		plan.Warnings = append(plan.Warnings, coverage.Message)
-	}
+	plan.Warnings = transportWarnings(decision)
 	for _, table := range o.Facts.Database.Schema.MissingTables {
 		plan.Warnings = append(plan.Warnings, queuescan.MissingTableWarning(table))
 	}
 	plan.Warnings = append(plan.Warnings, leaseWarnings(decision, o.Facts.Leases.Current)...)
 	return plan
+}
+
+// transportWarnings returns the warnings about undeclared transports, failed probes and a backlog. It omits
+// the gaps that the manifest declares, such as inbox: false, which cron would mail every hour.
+func transportWarnings(decision *policy.Decision) (messages []string) {
+	conditions := decision.Status.Conditions
+	if policy.HasUndeclaredRecords(decision.MessagingInbox) {
+		messages = append(messages, meta.FindStatusCondition(conditions, v1alpha1.ConditionCoverageComplete).Message)
+	}
+	if meta.IsStatusConditionFalse(conditions, v1alpha1.ConditionTransportsObserved) {
+		messages = append(messages, meta.FindStatusCondition(conditions, v1alpha1.ConditionTransportsObserved).Message)
+	}
+	for _, w := range decision.Status.Warnings {
+		postponesDeletion := w.Reason == v1alpha1.ReasonBacklog && decision.BacklogPostponesDeletion()
+		if postponesDeletion && !w.HoldsDeletion { // A hold is reported as the run's refusal.
+			messages = append(messages, w.Reason+": "+w.Message)
+		}
+	}
+	return messages
 }
 
 // leaseWarnings returns the warnings about leases that postpone deletion. A lowered retention is usually
