@@ -57,7 +57,7 @@ func HasUndeclaredRecords(inbox *v1alpha1.MessagingInbox) bool {
 		return false
 	}
 	return slices.ContainsFunc(table.UncoveredTransports, func(uncovered v1alpha1.UncoveredTransport) bool {
-		return !slices.ContainsFunc(inbox.Spec.Transports, func(t v1alpha1.Transport) bool { return string(t.Name) == uncovered.Name })
+		return !declares(&inbox.Spec, uncovered.Name)
 	})
 }
 
@@ -215,16 +215,27 @@ func uncoveredTransports(
 
 // neverPruned describes the uncovered transports that the spec still does not cover, or returns "".
 func neverPruned(spec *v1alpha1.MessagingInboxSpec, uncovered []v1alpha1.UncoveredTransport) string {
-	var names []string
+	var undeclared, disabled []string
 	for _, transport := range uncovered {
-		if !slices.Contains(CoveredTransports(spec), transport.Name) {
-			names = append(names, strconv.Quote(transport.Name))
+		switch {
+		case !declares(spec, transport.Name):
+			undeclared = append(undeclared, strconv.Quote(transport.Name))
+		case !slices.Contains(CoveredTransports(spec), transport.Name):
+			disabled = append(disabled, strconv.Quote(transport.Name))
 		}
 	}
-	if len(names) == 0 {
-		return ""
+	describe := func(names []string, advice string) string {
+		if len(names) == 0 {
+			return ""
+		}
+		return fmt.Sprintf("Records of %s are never pruned. %s", joinNames(names), advice)
 	}
-	return fmt.Sprintf("Records of %s are never pruned. Declare each transport in spec.transports with inbox: true, "+
-		"even a removed one, until its records are pruned.",
-		joinNames(names))
+	return joinSentences(
+		describe(undeclared, "Declare each transport in spec.transports with inbox: true, even a removed one, until its records are pruned."),
+		// If Symfony's inbox is off, inbox: true would let the audit take a missing record for evidence.
+		describe(disabled, "Set inbox: true only if the application still records the messages."))
+}
+
+func declares(spec *v1alpha1.MessagingInboxSpec, name string) bool {
+	return slices.ContainsFunc(spec.Transports, func(t v1alpha1.Transport) bool { return string(t.Name) == name })
 }
