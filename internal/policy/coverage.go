@@ -90,7 +90,7 @@ func coverageComplete(spec *v1alpha1.MessagingInboxSpec, seen coverageEvidence) 
 func unprotectedTransports(spec *v1alpha1.MessagingInboxSpec) string {
 	auxiliary := auxiliaryTransports(spec)
 	unused := UnusedFailureTransports(spec)
-	var without, batch, chained []string
+	var without, batch, chained, copies []string
 	for i, window := range routes(spec) {
 		transport := &spec.Transports[i]
 		// An unused failure transport gets its own advice below.
@@ -100,6 +100,10 @@ func unprotectedTransports(spec *v1alpha1.MessagingInboxSpec) string {
 			batch = append(batch, window.Transport)
 		case redeliversWithoutInbox(transport) && !exempt:
 			without = append(without, window.Transport)
+		}
+		isReported := slices.Contains(without, window.Transport) || slices.Contains(unused, window.Transport)
+		if isReported && mayBeCopy(transport) {
+			copies = append(copies, window.Transport)
 		}
 		if window.Covered {
 			chained = append(chained, window.UnprotectedRetries()...)
@@ -112,15 +116,26 @@ func unprotectedTransports(spec *v1alpha1.MessagingInboxSpec) string {
 		}
 		return "Messages from " + joinNames(names) + " can be handled twice, because " + problem
 	}
-	var advice string
+	var advice, exception string
 	if len(unused) > 0 {
 		advice = "No transport sends its failed messages to " + joinNames(unused) +
 			". Set failure_transport in the application, and failureTransport here."
 	}
+	if len(copies) > 0 {
+		exception = "No change is needed for " + joinNames(copies) + " if observe.table names only a copy of a queue table."
+	}
 	return joinSentences(advice,
 		describe(without, "inbox is false. Enable it in the application and here."),
+		exception,
 		describe(batch, "Symfony does not record batch handlers. Make them idempotent."),
 		describe(slices.Compact(chained), "Symfony finds no record from a second failure transport. Use only one."))
+}
+
+// mayBeCopy reports whether a transport without an inbox is declared like a parked copy of a queue table. A
+// work queue with a table of its own looks the same.
+func mayBeCopy(t *v1alpha1.Transport) bool {
+	hasRoute := t.FailureTransport != "" || t.Outbox != ""
+	return namesTable(t) && !hasOwnURL(t) && !hasRoute
 }
 
 // failureName matches the usual names of a failure transport, such as failed and failed_high.

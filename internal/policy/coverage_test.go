@@ -65,6 +65,22 @@ func TestCoverage_AdvisesToUseUnusedFailureTransport(t *testing.T) {
 	}
 }
 
+func TestCoverage_AllowsForParkedCopy(t *testing.T) {
+	const others = "transports: [{name: orders, type: amqp, failureTransport: failed}, " +
+		"{name: failed, type: doctrine, inbox: false, observe: {table: failed}}, "
+	for fields, want := range map[string]bool{
+		"name: parked, observe: {table: parked}":                         true,
+		"name: failed_old, observe: {table: parked}":                     true,
+		"name: mails, observe: {queue: mails}":                           false,
+		"name: mails, observe: {table: mails}, failureTransport: failed": false,
+		"name: mails, observe: {table: mails, secretRef: {name: mails}}": false,
+	} {
+		condition := coverageOf(declared(t, others+"{type: doctrine, inbox: false, "+fields+"}]"), nil)
+		must.Equal(t, condition.Status, metav1.ConditionFalse, fields)
+		must.Equal(t, strings.Contains(condition.Message, "only a copy of a queue table"), want, condition.Message)
+	}
+}
+
 func TestUnusedFailureTransports_ListsOnlyIsolatedTransportsWithoutInbox(t *testing.T) {
 	const orders = "{name: orders, type: amqp}, "
 	for transports, want := range map[string][]string{
