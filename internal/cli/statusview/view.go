@@ -69,6 +69,14 @@ func listedConcerns(inbox *v1alpha1.MessagingInbox) []metav1.Condition {
 	return slices.DeleteFunc(concerns, func(c metav1.Condition) bool { return c.Type == v1alpha1.ConditionCoverageComplete })
 }
 
+// headlineConcerns includes the declared gaps in coverage only if no other check has failed.
+func headlineConcerns(inbox *v1alpha1.MessagingInbox) []metav1.Condition {
+	if faults := listedConcerns(inbox); len(faults) > 0 && faults[0].Status == metav1.ConditionFalse {
+		return faults
+	}
+	return policy.Concerns(inbox.Status.Conditions)
+}
+
 func leaseID(inbox *v1alpha1.MessagingInbox) string {
 	retention := inbox.Status.Retention
 	if retention == nil || retention.Lease == "" {
@@ -82,7 +90,7 @@ func Show(out io.Writer, inbox *v1alpha1.MessagingInbox, options Options) error 
 	v := &view{Options: options}
 	status := &inbox.Status
 	v.row("Name:", inbox.Namespace+"/"+inbox.Name)
-	v.row("Status:", v.readiness(inbox, policy.Concerns(status.Conditions)))
+	v.row("Status:", v.readiness(inbox, headlineConcerns(inbox)))
 	v.retention(status.Retention)
 	if t := status.Table; t != nil {
 		v.row("Table:", estimatedRows(t.Rows)+", "+size(t.Bytes)+v.clause("oldest record", t.OldestRecord))

@@ -132,6 +132,14 @@ func TestList_OmitsDeclaredGaps(t *testing.T) {
 	must.Contain(t, show(t, inbox, Options{Now: now}), "warning (UncoveredRecords)")
 }
 
+func TestShow_PutsFaultBeforeDeclaredGap(t *testing.T) {
+	inbox := read(t)
+	meta.SetStatusCondition(&inbox.Status.Conditions, metav1.Condition{
+		Type: v1alpha1.ConditionCoverageComplete, Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonUnprotectedTransports,
+	})
+	must.Contain(t, show(t, inbox, Options{Now: now}), "Ready, with a warning (ProbeFailed)")
+}
+
 func TestShow_PrintsRunMessageWhileDeletionIsDelayed(t *testing.T) {
 	const message = "The scanned queues have changed, which restarts the hold."
 	inbox := read(t)
