@@ -179,7 +179,7 @@ func (v *view) renewal(status *v1alpha1.MessagingInboxStatus) {
 	}
 	text := "no complete scan yet"
 	if r.LastScan != nil {
-		text = "last complete scan " + v.when(r.LastScan)
+		text = "last scan " + v.when(r.LastScan)
 	}
 	if v.onHold(r) {
 		text += v.clause("deletion hold ends", r.HoldUntil)

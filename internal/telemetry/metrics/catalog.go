@@ -58,7 +58,7 @@ var resourceMetrics = []metric[Snapshot]{
 	{"renewal_deadline_timestamp_seconds", func(s *Snapshot) *float64 { return unix(s.Renewal.Deadline) },
 		"Time by which the next scan must complete. Absent if applicationPeriod is Never."},
 	{"renewal_last_scan_timestamp_seconds", func(s *Snapshot) *float64 { return unix(s.Renewal.LastScan) },
-		"Start of the last complete scan of the queues."},
+		"Start of the last scan that renewed the records of all readable messages."},
 	{"renewal_pending_since_timestamp_seconds", func(s *Snapshot) *float64 { return unix(s.Renewal.PendingSince) },
 		"Time since which the first complete scan is pending. Absent after that scan, and if no queue is scanned."},
 	{"renewal_interval_seconds", func(s *Snapshot) *float64 { return seconds(s.Renewal.Interval) },
