@@ -305,7 +305,7 @@ func (n *renewer) store(ctx context.Context, outcome scanOutcome) error {
 	if err == nil && queuesChanged {
 		n.report.Scan.QueuesChanged = true
 		n.report.note("the scanned queues have changed, which restarts the hold")
-		n.report.note("if nightly copies of a queue table cause this, create them in another PostgreSQL schema")
+		n.report.note("if nightly copies of a queue table cause this, create them in another PostgreSQL schema, under another name")
 	}
 	if errors.Is(err, leasetable.ErrSwallowed) {
 		n.report.Scan = n.scanReport(scanFailed, err.Error())
