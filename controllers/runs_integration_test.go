@@ -4,12 +4,15 @@ package controllers
 
 import (
 	"context"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/go-logr/logr/funcr"
 	batchv1 "k8s.io/api/batch/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
+	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
@@ -48,6 +51,27 @@ func (s *harness) replace(t *testing.T) {
 	must.Succeed(t, kube.Delete(t.Context(), s.inbox))
 	apply(t, recreated)
 	s.inbox = recreated
+}
+
+func TestRuns_LogsEachFinishedRunOnce(t *testing.T) {
+	t.Parallel()
+	s, job := newWithFirstJob(t, "pruning: {schedule: '@hourly'}")
+	s.finishJob(t, job, 1, &pruner.Report{Result: pruner.ResultFailed, Message: "The disk is full.", RowsDeleted: 7})
+
+	var lines []string
+	logger := funcr.NewJSON(func(line string) {
+		if strings.Contains(line, "run finished") {
+			lines = append(lines, line)
+		}
+	}, funcr.Options{})
+	for range 2 {
+		must.Succeed(t, retryOnTimeout(func() error {
+			_, err := s.Reconcile(ctrl.LoggerInto(t.Context(), logger), ctrl.Request{NamespacedName: client.ObjectKeyFromObject(s.inbox)})
+			return err
+		}))
+	}
+	must.Equal(t, len(lines), 1, "log lines")
+	must.Contain(t, strings.Join(lines, ""), job.Name, `"result":"Failed"`, `"rowsDeleted":7`, "The disk is full.")
 }
 
 func TestRuns_RepeatsStoppedRun(t *testing.T) {

@@ -21,7 +21,7 @@ import (
 )
 
 // patchStatus emits the decision's events. If the status differs from the stored one, it writes the status
-// and emits events for condition transitions.
+// and reports the ended runs and the condition transitions.
 func (r *Reconciler) patchStatus(ctx context.Context, stored *v1alpha1.MessagingInbox, d *policy.Decision) error {
 	for _, event := range d.Events {
 		severity := corev1.EventTypeNormal
@@ -36,8 +36,21 @@ func (r *Reconciler) patchStatus(ctx context.Context, stored *v1alpha1.Messaging
 	if err := r.writeStatus(ctx, stored, &d.Status); err != nil {
 		return fmt.Errorf("writing the status of %s: %w", client.ObjectKeyFromObject(stored), err)
 	}
+	for _, run := range d.EndedRuns {
+		logRun(ctx, run)
+	}
 	r.recordTransitions(ctx, stored, &d.Status)
 	return nil
+}
+
+// logRun logs the result of a run, because later runs replace its Job and status.pruning.lastRun.
+func logRun(ctx context.Context, run policy.EndedRun) {
+	result := run.Result
+	logger := log.FromContext(ctx).WithValues("job", result.Job, "result", result.Result, "dryRun", run.DryRun)
+	if scan := result.Scan; scan != nil {
+		logger = logger.WithValues("recordsRenewed", scan.RecordsRenewed, "scanProblem", scan.Problem)
+	}
+	logger.Info("run finished", "rowsDeleted", result.RowsDeleted, "message", result.Message)
 }
 
 // maxStatusAttempts limits status write attempts after conflicts.

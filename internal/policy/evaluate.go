@@ -34,6 +34,8 @@ type Decision struct {
 	CheckQueue *v1alpha1.Transport
 	// Events are for the caller to emit. Changes of conditions and warnings are not among them.
 	Events []Event
+	// EndedRuns are the runs that this decision adds to the status, for the caller to log.
+	EndedRuns []EndedRun
 
 	// Observations are the probe results, completed from the earlier status.
 	Observations Observations

@@ -47,6 +47,7 @@ func (e *evaluation) recordRuns() {
 
 func (d *Decision) recordPruningRuns(jobs PruningJobs) {
 	d.State.PruneJobs = jobs.Sequence
+	d.EndedRuns = jobs.Ended
 	for _, run := range jobs.Ended {
 		result := run.Result
 		if scan := result.Scan; scan != nil && scan.Problem != "" {
