@@ -55,7 +55,7 @@ func Classify(err error) errclass.Failure {
 	)
 	switch {
 	case errors.As(err, &connectErr):
-		return withTarget(classifyLogin(connectErr.cause), connectErr.config.String())
+		return withTarget(classifyConnect(connectErr), connectErr.config.String())
 	case errors.As(err, &driver):
 		return withTarget(classifyLogin(err), targetOf(driver.Config))
 	case errors.As(err, &query):
@@ -63,6 +63,15 @@ func Classify(err error) errclass.Failure {
 	default:
 		return classify(err)
 	}
+}
+
+// classifyConnect is classifyLogin, but names the connection timeout if it has expired.
+func classifyConnect(err *ConnectError) errclass.Failure {
+	failure := classifyLogin(err.cause)
+	if err.timeout > 0 && strings.HasPrefix(failure.Message, noAnswer) {
+		failure.Message = fmt.Sprintf("%s (the connection timeout is %s): %s", noAnswer, display.Duration(err.timeout), noAnswerAdvice)
+	}
+	return failure
 }
 
 func withTarget(f errclass.Failure, target string) errclass.Failure {
@@ -129,6 +138,12 @@ func classifyTLS(err error) (errclass.Failure, bool) {
 	return waitingOnUser(errclass.ReasonTLSFailed, message), true
 }
 
+// The parts of the message for a timeout.
+const (
+	noAnswer       = "no answer in time"
+	noAnswerAdvice = "check the host, port, network policies, server load and any pooler"
+)
+
 func classifyNetwork(err error) errclass.Failure {
 	var (
 		name    *net.DNSError
@@ -142,7 +157,7 @@ func classifyNetwork(err error) errclass.Failure {
 	case errors.Is(err, context.Canceled):
 		return transient(errclass.ReasonUnexpectedError, "the operation was canceled and can be retried")
 	case timedOut(err):
-		return unreachable("no answer in time: check the host, port, network policies, server load and any pooler")
+		return unreachable(noAnswer + ": " + noAnswerAdvice)
 	case errors.As(err, &network):
 		return unreachable("cannot reach the server (" + display.Printable(rootCause(err)) +
 			"): check the host, port and network policies, and that the server is running")

@@ -143,6 +143,8 @@ type Querier interface {
 type ConnectError struct {
 	config *Config
 	cause  error
+	// timeout is the connection timeout that applied. It is zero if the caller stopped waiting first.
+	timeout time.Duration
 }
 
 func (e *ConnectError) Error() string { return Classify(e).Message }
@@ -161,16 +163,20 @@ func (e *ConnectError) Unwrap() error { return e.cause }
 // statement (pgx.QueryExecModeExec), so they also work in PgBouncer's transaction mode.
 // The Go types determine the types of parameters: cast in SQL where another type is wanted.
 func (c *Config) Connect(ctx context.Context, limits Limits) (*pgx.Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, c.dialTimeout(limits))
+	dialCtx, cancel := context.WithTimeout(ctx, c.dialTimeout(limits))
 	defer cancel()
-	conn, err := pgx.ConnectConfig(ctx, c.connConfig(limits, false))
+	conn, err := pgx.ConnectConfig(dialCtx, c.connConfig(limits, false))
 	if refusesStartupParameter(err) {
-		conn, err = pgx.ConnectConfig(ctx, c.connConfig(limits, true))
+		conn, err = pgx.ConnectConfig(dialCtx, c.connConfig(limits, true))
 	}
-	if err != nil {
+	switch {
+	case err == nil:
+		return conn, nil
+	case ctx.Err() != nil:
 		return nil, &ConnectError{config: c, cause: err}
+	default:
+		return nil, &ConnectError{config: c, cause: err, timeout: c.ConnectTimeout(limits)}
 	}
-	return conn, nil
 }
 
 // connConfig returns the pgx configuration. If pooler is true, it omits the startup parameters that

@@ -81,7 +81,7 @@ func TestConnect_ClassifiesFailures(t *testing.T) {
 			[]string{"127.0.0.1:" + address + "/d as u: cannot reach the server (connection refused)"}},
 		{"unresponsive host", "postgresql://u:hunter22@" + unresponsiveHost(t) + "/d?connect_timeout=1", errclass.Transient,
 			errclass.ReasonUnreachable,
-			[]string{"no answer in time"}},
+			[]string{"no answer in time (the connection timeout is 1s): check"}},
 		{"unknown host", "postgresql://u:hunter22@no-such-host.invalid/d", errclass.Transient,
 			errclass.ReasonUnreachable,
 			[]string{"no-such-host.invalid:5432/d as u: "}},

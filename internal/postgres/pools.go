@@ -1,7 +1,6 @@
 package postgres
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -145,8 +144,10 @@ func (p *Pools) get(ctx context.Context, owner string, c *Config, async bool) (*
 			return t.pool, nil
 		case errors.Is(t.err, errClosed):
 			continue // another owner closed the new pool before this goroutine woke up
-		case t.err != nil || ctx.Err() != nil:
-			return nil, &ConnectError{config: c, cause: cmp.Or(t.err, ctx.Err())}
+		case t.err != nil:
+			return nil, &ConnectError{config: c, cause: t.err, timeout: c.ConnectTimeout(p.options.Limits)}
+		case ctx.Err() != nil:
+			return nil, &ConnectError{config: c, cause: ctx.Err()}
 		default:
 			return nil, ErrConnecting
 		}

@@ -55,7 +55,7 @@ func assertTimeout(t *testing.T, err error, address string) {
 	t.Helper()
 	f := postgres.Classify(err)
 	if f.Class != errclass.Transient || f.Reason != errclass.ReasonUnreachable ||
-		!strings.HasPrefix(f.Message, address) || !strings.Contains(f.Message, ": no answer in time: ") {
+		!strings.HasPrefix(f.Message, address) || !strings.Contains(f.Message, ": no answer in time (the connection timeout is ") {
 		t.Errorf("got %s, %s: %s", f.Class, f.Reason, f.Message)
 	}
 }

@@ -70,7 +70,7 @@ func (h poolHooks) prepareConn(ctx context.Context, conn *pgx.Conn) (bool, error
 		return true, nil
 	case ctx.Err() == nil && isUnresponsive(err):
 		h.onTimeout(err)
-		return false, &ConnectError{config: h.config, cause: err}
+		return false, &ConnectError{config: h.config, cause: err, timeout: h.config.ConnectTimeout(h.pools.options.Limits)}
 	case ctx.Err() == nil && !isNew:
 		return false, nil // lost while idle, as after a server restart: use another connection
 	default:
