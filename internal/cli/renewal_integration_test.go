@@ -365,7 +365,7 @@ func TestPrune_FailsOnIncompleteScan(t *testing.T) {
 	t.Parallel()
 	url := seedInbox(t, pgtest.Shared(t).NewDatabase(t))
 	local, remote := withFailureQueue(inInboxDatabase), withFailureQueue(inRedis)
-	pruneWith(t, url, local).must(t, exitFailure, "incomplete", "messenger_messages",
+	pruneWith(t, url, local).must(t, exitFailure, "incomplete", "messenger_messages", "messenger:setup-transports",
 		`"result":"Failed","reason":"RenewalIncomplete"`)
 	text := finish(t, command(url, "prune", "-f", writeManifest(t, local)), nil).must(t, exitFailure, "\nIncomplete: ")
 	must.Equal(t, strings.Count(text.stdout+text.stderr, "has no table"), 1, "mentions of the problem")

@@ -177,7 +177,8 @@ func explainDoctrine(target Target, err error) *queuestate.Failure {
 	switch {
 	case errors.Is(err, postgres.ErrNotFound):
 		return failed(ReasonQueueNotFound,
-			"%s has no table %s: run the application's migrations, or check observe.table", target.Broker(), table)
+			"%s has no table %s: run the application's migrations or messenger:setup-transports, or check observe.table",
+			target.Broker(), table)
 	case errors.Is(err, context.DeadlineExceeded):
 		return failed(ReasonNoAnswer, "%s did not answer within %s", target.Broker(), target.Timeout)
 	case failure.Reason == errclass.ReasonSchemaMismatch, failure.Reason == errclass.ReasonAmbiguousTable:

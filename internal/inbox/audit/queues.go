@@ -16,7 +16,9 @@ import (
 
 // manifestHints removes advice about manifest fields from errors about tables that no manifest names.
 var manifestHints = strings.NewReplacer(
-	": check observe.table", "", ": run the application's migrations, or check observe.table", "", " (see observe.table)", "")
+	": check observe.table", "",
+	": run the application's migrations or messenger:setup-transports, or check observe.table", "",
+	" (see observe.table)", "")
 
 // scanQueues reads the declared queues, and then the tables that were not among them.
 func (a *auditor) scanQueues(ctx context.Context, config *postgres.Config) error {
