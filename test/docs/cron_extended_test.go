@@ -99,6 +99,7 @@ func TestCronGuide_RenewsForRedis(t *testing.T) {
 	entry := symfony.Entry(symfony.JSON("waiting"))
 	client := brokers.Dial(t, server.URL())
 	must.Succeed(t, client.Do(t.Context(), "XADD", "failed", "*", "message", entry).Err())
+	must.Succeed(t, client.Do(t.Context(), "XGROUP", "CREATE", "failed", "symfony", "0").Err())
 	must.Succeed(t, client.Do(t.Context(), "XGROUP", "CREATE", "messages", "symfony", "0", "MKSTREAM").Err())
 	r := newCronReader(t, "localhost:6379", server.Address())
 	pgtest.ExecuteAt(t, r.database, symfony.InboxTable, symfony.InboxIndex, recordOfFailedMessage)
