@@ -138,6 +138,19 @@ func TestCronGuide_RenewsForAnotherDatabase(t *testing.T) {
 	r.requireRenewedRecord(t)
 }
 
+func TestCronGuide_WarnsOfUnreachableRabbitMQ(t *testing.T) {
+	t.Parallel()
+	r := newCronReader(t, "localhost:15672", "127.0.0.1:1")
+	pgtest.ExecuteAt(t, r.database, symfony.InboxTable, symfony.InboxIndex)
+	r.save(t, `# inbox.yaml
+{apiVersion: messaginginbox.dev/v1alpha1, kind: MessagingInbox, metadata: {name: orders},
+  spec: {discardsFailedMessages: true, transports: [{name: async, type: amqp, observe: {queue: messages}}]}}`)
+
+	r.follow(t, "1. Install the CLI", "RabbitMQ", "8. Schedule and monitor it")
+	must.Contain(t, r.runFromCron(t, r.crontab[0], 0), "Warning: Cannot probe transport async", "127.0.0.1:1")
+	must.Equal(t, r.heartbeats.Load(), 1, "heartbeats")
+}
+
 func TestCronGuide_ExplainsMissingTable(t *testing.T) {
 	t.Parallel()
 	r := newCronReader(t)
