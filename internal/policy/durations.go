@@ -14,8 +14,8 @@ import (
 // for several hourly runs that are missed or reach their time limit.
 const pruningLead = 6 * time.Hour
 
-// Period returns spec.retention.period. Its default is just below applicationPeriod, so that records are
-// deleted early only if the manifest says so. Runs delete no younger record.
+// Period returns spec.retention.period, or by default an age just below applicationPeriod. Runs delete no
+// younger record.
 func Period(spec *v1alpha1.MessagingInboxSpec) time.Duration {
 	if period := spec.Retention.Period; period != nil {
 		return period.Duration.Duration
@@ -34,12 +34,13 @@ func effectiveRetention(spec *v1alpha1.MessagingInboxSpec) time.Duration {
 	return min(Period(spec), application)
 }
 
-// assumedRetention is like effectiveRetention, but a long applicationPeriod alone does not raise it: without
-// a period, it is at most the longer of Symfony's default and required, which is nil if unbounded.
+// cappedRetention is effectiveRetention, but if period is unset, it is capped at the longer of seven days
+// and required. required is nil if unbounded.
 //
-// The lease and loss detection use it. With a year instead, a lease could postpone a period that is set
-// later, and a table that is emptied after months without a record would count as a loss.
-func assumedRetention(spec *v1alpha1.MessagingInboxSpec, required *time.Duration) time.Duration {
+// The cap keeps a declared year out of places where it would do harm. A lease of a year would postpone a
+// period that is set later. Loss detection would report an emptied table months after its last record.
+// An uncovered transport would stay listed long after its records are gone.
+func cappedRetention(spec *v1alpha1.MessagingInboxSpec, required *time.Duration) time.Duration {
 	if spec.Retention.Period != nil {
 		return effectiveRetention(spec)
 	}
@@ -77,7 +78,7 @@ func (r *Resource) lifetime() time.Duration {
 	return min(r.PruneAfter(), effectiveRetention(&r.Spec))
 }
 
-// assumedLifetime is lifetime, but at most assumedRetention.
-func (r *Resource) assumedLifetime() time.Duration {
-	return min(r.lifetime(), assumedRetention(&r.Spec, r.State.Required))
+// cappedLifetime is lifetime, but at most cappedRetention.
+func (r *Resource) cappedLifetime() time.Duration {
+	return min(r.lifetime(), cappedRetention(&r.Spec, r.State.Required))
 }

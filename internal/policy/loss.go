@@ -13,14 +13,14 @@ import (
 )
 
 // ProtectedAge returns the age below which no client may delete a record: the shorter of the required
-// and the effective retention, or assumedRetention if the window is unbounded. It returns 0 if no
+// and the effective retention, or cappedRetention if the window is unbounded. It returns 0 if no
 // transport is covered.
 func (r *Resource) ProtectedAge() time.Duration {
 	switch {
 	case len(CoveredTransports(&r.Spec)) == 0:
 		return 0
 	case r.State.Required == nil:
-		return assumedRetention(&r.Spec, nil)
+		return cappedRetention(&r.Spec, nil)
 	default:
 		return min(*r.State.Required, effectiveRetention(&r.Spec))
 	}
@@ -113,7 +113,7 @@ func (r *Resource) heldRecords(history *lossdetect.History, now time.Time) bool 
 		return false
 	case r.State.NewestRecord != nil:
 		newest := r.State.NewestRecord.Time
-		return history.Last.Clock.Sub(newest) < protected && now.Sub(newest) < r.assumedLifetime()
+		return history.Last.Clock.Sub(newest) < protected && now.Sub(newest) < r.cappedLifetime()
 	default:
 		return history.Last.Live > history.Last.Leases && now.Sub(history.Last.Clock) < protected
 	}

@@ -34,7 +34,7 @@ func (e *evaluation) updateTransports() {
 	if leases := e.facts.Leases.Current; leases != nil { // Otherwise transports of other resources would appear uncovered.
 		table := e.tableStatus()
 		table.UncoveredTransports = uncoveredTransports(table.UncoveredTransports, *found, e.KnownTransports(),
-			leases.Evaluate(lease.Deletion{ID: e.Lease}), assumedRetention(&e.Spec, e.State.Required), e.now)
+			leases.Evaluate(lease.Deletion{ID: e.Lease}), cappedRetention(&e.Spec, e.State.Required), e.now)
 	}
 }
 
@@ -233,7 +233,7 @@ func neverPruned(spec *v1alpha1.MessagingInboxSpec, uncovered []v1alpha1.Uncover
 	return joinSentences(
 		describe(undeclared, "Declare each transport in spec.transports with inbox: true, even a removed one, until its records are pruned."),
 		// If Symfony's inbox is off, inbox: true would let the audit take a missing record for evidence.
-		describe(disabled, "Set inbox: true only if the application still records the messages."))
+		describe(disabled, "Set inbox: true only if Symfony's inbox is enabled for the transport."))
 }
 
 func declares(spec *v1alpha1.MessagingInboxSpec, name string) bool {

@@ -66,8 +66,8 @@ func planRenewal(spec *v1alpha1.MessagingInboxSpec, observations Observations, h
 	if len(scanned) == 0 { // Undeclared tables affect the safe cutoff, but not the required retention.
 		plan.Policy = redelivery.RequireWithRenewal(transports, redelivery.NewScans(maxDowntime, false)).RenewalPolicy(margin)
 	}
-	assumed := assumedRetention(spec, requiredRetention(spec, requirement))
-	if declared := redelivery.Require(transports); redelivery.Protects(assumed, declared, margin) {
+	limit := cappedRetention(spec, requiredRetention(spec, requirement))
+	if declared := redelivery.Require(transports); redelivery.Protects(limit, declared, margin) {
 		plan.Policy.Declared, _ = declared.WithMargin(margin)
 	}
 	application := spec.Retention.ApplicationPeriod.Duration()

@@ -67,13 +67,13 @@ func (e *evaluation) updateHistory() {
 		sample.Leases = e.leaseRows()
 		sample.Protected = e.ProtectedAge()
 		sample.Retention = e.lifetime()
-		sample.Assumed = e.assumedLifetime()
+		sample.CanaryMaxAge = e.cappedLifetime()
 		sample.Cutoff, sample.PruningIdle = e.pruningCutoff(e.now)
 		if e.othersMayHavePruned() {
 			// Another resource may prune any record that the lease does not require, which includes all
 			// records of other transports.
 			sample.Retention = sample.Protected
-			sample.Assumed = sample.Protected
+			sample.CanaryMaxAge = sample.Protected
 			if e.History != nil && !slices.Contains(CoveredTransports(&e.Spec), e.History.OldestKey.Transport) {
 				sample.Check.OldestGone = false
 			}

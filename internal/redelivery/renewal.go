@@ -122,7 +122,7 @@ type RenewalPolicy struct {
 	// LagWithoutSnapshot is what Lag would be without OneSnapshot. It is set only with OneSnapshot.
 	LagWithoutSnapshot time.Duration `json:"lagWithoutSnapshot,omitempty"`
 	// Declared is the retention required without renewal, based on the declared maxAge. It is 0 if
-	// that retention is unbounded or longer than the caller relies on.
+	// that retention is unbounded, or longer than package policy lets a lease claim.
 	Declared time.Duration `json:"declared,omitempty"`
 	// ApplicationPeriod is the retention by which Advance recognizes a late scan. If 0, no scan is late.
 	ApplicationPeriod time.Duration `json:"applicationPeriod,omitempty"`

@@ -7,6 +7,7 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
+	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
@@ -87,7 +88,8 @@ func evaluate(m queuescan.Message, e evidence) Finding {
 	case sent.IsZero(), sent.Sub(earliest(e.now, m.Created)) > clockSkew:
 		return unknown("The id does not show when the message was first sent, so its record may have expired.")
 	case !e.renewed && e.now.Sub(sent) >= certainRetention(e.retention)-clockSkew:
-		return unknown("The message is older than the retention or than seven days, so its record may have been deleted.")
+		return unknown("The message is older than " + display.WithDays(certainRetention(e.retention)) +
+			", so its record may have been deleted.")
 	// An older record shows that the inbox was in use when the message was sent, and has not been
 	// emptied or purged that far since. Renewal cannot fake this, because it makes records younger.
 	// A transport without any record may have been emptied since the last scan.
@@ -102,7 +104,7 @@ func evaluate(m queuescan.Message, e evidence) Finding {
 	return Finding{Verdict: NotHandled}
 }
 
-// certainRetention returns the age below which a missing record was not deleted. A longer retention is
+// certainRetention returns the age below which no record can have expired. A longer retention is
 // only declared, and Symfony may still have its default.
 func certainRetention(declared time.Duration) time.Duration {
 	return min(declared, redelivery.DefaultInboxRetention)

@@ -31,9 +31,9 @@ type Sample struct {
 	// Retention is the expected lifetime of a record: the age below which neither the resource nor the
 	// application deletes it, or Protected if another resource shares the table.
 	Retention time.Duration
-	// Assumed is the age up to which a missing canary shows that the table was emptied or replaced. It is at
-	// most Retention. An older canary says too little about the records that were written since.
-	Assumed time.Duration
+	// CanaryMaxAge applies if the table was emptied or replaced: a missing canary that is younger than this
+	// then counts as a loss, even if it is older than Protected. It is at most Retention.
+	CanaryMaxAge time.Duration
 	// Check reports which canaries of the last sample still exist.
 	Check CanaryCheck
 	// Protected is the age below which no record may be deleted: the required window plus its
@@ -51,10 +51,10 @@ type History struct {
 	Oldest *time.Time `json:"oldest,omitzero"`
 	// OldestKey is the key of that record.
 	OldestKey Key `json:"oldestKey,omitzero"`
-	// Retention, Assumed and Protected are copied from the last sample.
-	Retention time.Duration `json:"retention,omitzero"`
-	Assumed   time.Duration `json:"assumed,omitzero"`
-	Protected time.Duration `json:"protected,omitzero"`
+	// Retention, CanaryMaxAge and Protected are copied from the last sample.
+	Retention    time.Duration `json:"retention,omitzero"`
+	CanaryMaxAge time.Duration `json:"canaryMaxAge,omitzero"`
+	Protected    time.Duration `json:"protected,omitzero"`
 	// DuplicatesAndRollbacks counts inserts that the unique key refused or that were rolled back. It is
 	// a metric and is not saved.
 	DuplicatesAndRollbacks int64 `json:"-"`
@@ -87,7 +87,7 @@ func Advance(history *History, sample Sample) *History {
 		}
 		return &History{
 			Last: sample.Counters, Oldest: sample.Oldest, OldestKey: sample.OldestKey,
-			Retention: sample.Retention, Assumed: sample.Assumed, Protected: sample.Protected, Canaries: sample.Check.Next,
+			Retention: sample.Retention, CanaryMaxAge: sample.CanaryMaxAge, Protected: sample.Protected, Canaries: sample.Check.Next,
 		}
 	}
 	lost := openLoss(history, sample)
@@ -99,7 +99,7 @@ func Advance(history *History, sample Sample) *History {
 	next.Oldest = sample.Oldest
 	next.OldestKey = sample.OldestKey
 	next.Retention = sample.Retention
-	next.Assumed = sample.Assumed
+	next.CanaryMaxAge = sample.CanaryMaxAge
 	next.Protected = sample.Protected
 	next.DuplicatesAndRollbacks += abortedInserts(history.Last, sample.Counters)
 	next.Lost = lost
@@ -143,7 +143,7 @@ func (h *History) NeedsSaving(saved *History) bool {
 	}
 	rowsChanged := saved.Last.Inserted != h.Last.Inserted || saved.Last.Deleted != h.Last.Deleted ||
 		!sameInstant(saved.Oldest, h.Oldest)
-	periodsChanged := saved.Retention != h.Retention || saved.Assumed != h.Assumed || saved.Protected != h.Protected
+	periodsChanged := saved.Retention != h.Retention || saved.CanaryMaxAge != h.CanaryMaxAge || saved.Protected != h.Protected
 	changed := rowsChanged || periodsChanged
 	return changed && h.Last.Clock.Sub(saved.Last.Clock) >= saveInterval
 }

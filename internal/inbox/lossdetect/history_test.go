@@ -14,12 +14,12 @@ var start = time.Date(2026, 5, 4, 12, 0, 0, 0, time.UTC)
 // at returns a quiet sample taken at start + elapsed, with a retention of 14 days.
 func at(elapsed time.Duration, edit func(*Sample)) Sample {
 	sample := Sample{
-		Counters:    Counters{Clock: start.Add(elapsed), Table: 1},
-		Check:       CanaryCheck{OldestGone: true},
-		Ages:        Ages{Known: true},
-		PruningIdle: true,
-		Retention:   14 * day,
-		Assumed:     14 * day,
+		Counters:     Counters{Clock: start.Add(elapsed), Table: 1},
+		Check:        CanaryCheck{OldestGone: true},
+		Ages:         Ages{Known: true},
+		PruningIdle:  true,
+		Retention:    14 * day,
+		CanaryMaxAge: 14 * day,
 	}
 	if edit != nil {
 		edit(&sample)

@@ -129,7 +129,7 @@ func mustBePresent(history *History, sample Sample, record Checked) bool {
 	limit := min(sample.Protected, history.Protected)
 	if history.Last.Table != sample.Table || history.Last.Files != sample.Files {
 		// After a long pause, all canaries have left the protected period, but still show an emptied table.
-		limit = max(limit, min(sample.Assumed, history.Assumed))
+		limit = max(limit, min(sample.CanaryMaxAge, history.CanaryMaxAge))
 	}
 	if sample.Clock.Sub(record.Handled)+clockSlack >= limit {
 		return false

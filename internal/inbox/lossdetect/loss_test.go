@@ -68,7 +68,7 @@ func TestAdvance_BoundsLoss(t *testing.T) {
 			sample.Cutoff = Cutoff{Before: start.Add(-8 * day), Transports: []string{"mail"}}
 		}, 10*day - hour, 5 * day},
 		"another resource's retention does not count": {
-			records(9*day, -5*day, day), func(sample *Sample) { sample.Retention, sample.Assumed = 2*day, 2*day }, 9 * day, day,
+			records(9*day, -5*day, day), func(sample *Sample) { sample.Retention, sample.CanaryMaxAge = 2*day, 2*day }, 9 * day, day,
 		},
 		"a window that is shorter now": {
 			records(-9*day, 5*day), func(sample *Sample) { sample.Protected = 8 * day }, 0, 0,

@@ -108,7 +108,7 @@ func (g *steadyTable) sample() *lossdetect.History {
 	check := must.Get(CheckCanaries(g.t.Context(), g.conn, g.contract, observed, query)).Or(g.t)
 	g.history = lossdetect.Advance(g.history, lossdetect.Sample{
 		Counters: counters, Ages: ages, Check: check, PruningIdle: true, Cutoff: g.cutoff,
-		Retention: g.period, Assumed: g.period, Protected: g.window,
+		Retention: g.period, CanaryMaxAge: g.period, Protected: g.window,
 	})
 	if g.history.NeedsSaving(g.saved) {
 		g.save()

@@ -92,7 +92,7 @@ func (w *watched) sample() *lossdetect.History {
 	}
 	check := must.Get(CheckCanaries(w.t.Context(), w.operator, contract, w.observed(), query)).Or(w.t)
 	w.history = lossdetect.Advance(w.history, lossdetect.Sample{
-		Counters: w.counters(), Ages: ages, Check: check, PruningIdle: true, Retention: 14 * day, Assumed: 14 * day,
+		Counters: w.counters(), Ages: ages, Check: check, PruningIdle: true, Retention: 14 * day, CanaryMaxAge: 14 * day,
 	})
 	return w.history
 }
