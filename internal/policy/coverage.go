@@ -122,11 +122,10 @@ func unprotectedTransports(spec *v1alpha1.MessagingInboxSpec) string {
 			". Set failure_transport in the application, and failureTransport here."
 	}
 	if len(copies) > 0 {
-		exception = "No change is needed for " + joinNames(copies) + " if observe.table names only a copy of a queue table."
+		exception = "If " + joinNames(copies) + " is only a copy of a queue table, it needs no change."
 	}
-	return joinSentences(advice,
+	return joinSentences(exception, advice,
 		describe(without, "inbox is false. Enable it in the application and here."),
-		exception,
 		describe(batch, "Symfony does not record batch handlers. Make them idempotent."),
 		describe(slices.Compact(chained), "Symfony finds no record from a second failure transport. Use only one."))
 }

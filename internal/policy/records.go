@@ -224,16 +224,16 @@ func neverPruned(spec *v1alpha1.MessagingInboxSpec, uncovered []v1alpha1.Uncover
 			disabled = append(disabled, strconv.Quote(transport.Name))
 		}
 	}
-	describe := func(names []string, advice string) string {
+	describe := func(names []string, ending string) string {
 		if len(names) == 0 {
 			return ""
 		}
-		return fmt.Sprintf("Records of %s are never pruned. %s", joinNames(names), advice)
+		return fmt.Sprintf("Records of %s are never pruned%s", joinNames(names), ending)
 	}
 	return joinSentences(
-		describe(undeclared, "Declare each transport in spec.transports with inbox: true, even a removed one, until its records are pruned."),
-		// If Symfony's inbox is off, inbox: true would let the audit take a missing record for evidence.
-		describe(disabled, "Set inbox: true only if Symfony's inbox is enabled for the transport."))
+		describe(undeclared, ". Declare each transport in spec.transports with inbox: true, even a removed one, until its records are pruned."),
+		// Do not advise inbox: true. If Symfony's inbox is off, the audit would take a missing record for evidence.
+		describe(disabled, ", because inbox is false."))
 }
 
 func declares(spec *v1alpha1.MessagingInboxSpec, name string) bool {

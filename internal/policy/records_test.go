@@ -189,7 +189,7 @@ func TestCoverage_NamesUndeclaredTransports(t *testing.T) {
 	forgotten := []v1alpha1.UncoveredTransport{{Name: "audit\n"}, {Name: "failed"}, {Name: "orders"}}
 	mustBe(t, coverageOf(declared(t, transports+"]"), forgotten), metav1.ConditionFalse, v1alpha1.ReasonUncoveredRecords,
 		`Records of "audit\n" are never pruned. Declare`, "even a removed one, until its records are pruned.",
-		`Records of "failed" are never pruned. Set inbox: true only if Symfony's inbox is enabled`)
+		`Records of "failed" are never pruned, because inbox is false.`)
 	mustBe(t, coverageOf(declared(t, transports+"]"), forgotten[2:]), metav1.ConditionFalse, v1alpha1.ReasonUnprotectedTransports)
 	mustBe(t, coverageOf(declared(t, "transports: [{name: orders, type: amqp}]"), forgotten[2:]), metav1.ConditionTrue,
 		v1alpha1.ReasonSucceeded)

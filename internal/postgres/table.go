@@ -96,7 +96,7 @@ func (r relation) validate(qualified string, mustBeUnique bool) error {
 			qualified+" is a temporary table of this session: name the real one, with its schema"))
 	case mustBeUnique && len(r.others) > 0:
 		return new(waitingOnUser(errclass.ReasonAmbiguousTable,
-			fmt.Sprintf("the name resolves to %s here, but the schemas %s also have a table with this name, "+
+			fmt.Sprintf("the name resolves to %s here, but other schemas (%s) also have a table with this name, "+
 				"and the application may use one of those: name the table with its schema, or rename the other if it is a copy",
 				qualified, strings.Join(r.others, ", "))))
 	case r.hidden:

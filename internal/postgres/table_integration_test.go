@@ -58,7 +58,7 @@ func TestHoldTable_AcceptsOnlyCompleteTables(t *testing.T) {
 			reason: errclass.ReasonSchemaMismatch, wantText: []string{"a foreign table"}},
 		"duplicate name": {setUp: []string{plain, `CREATE SCHEMA shop`,
 			`CREATE TABLE shop.queue (id bigint)`}, table: []string{"queue"}, reason: errclass.ReasonAmbiguousTable,
-			wantText: []string{`the name resolves to "public"."queue"`, "schemas shop", "with its schema, or rename the other if it is a copy"}},
+			wantText: []string{`the name resolves to "public"."queue"`, "schemas (shop)", "with its schema, or rename the other if it is a copy"}},
 		"qualified duplicate name": {setUp: []string{plain, `CREATE SCHEMA shop`,
 			`CREATE TABLE shop.queue (id bigint)`}, table: []string{"shop", "queue"}, held: `"shop"."queue"`},
 		"view shadows table": {setUp: []string{`CREATE SCHEMA shop`, `CREATE TABLE shop.queue (id bigint)`,
