@@ -93,6 +93,7 @@ func TestAuditList_YearsOldFailureQueue(t *testing.T) {
 	}
 	readme := must.Get(os.ReadFile("../../README.md")).Or(t)
 	example := regexp.MustCompile("(?s)```yaml\n(apiVersion: messaginginbox.*?)```").FindSubmatch(readme)[1]
+	example = regexp.MustCompile("#period: .*").ReplaceAll(example, []byte("period: 168h"))
 	file := filepath.Join(t.TempDir(), "inbox.yaml")
 	must.Succeed(t, os.WriteFile(file, example, 0o600))
 	prune := command(url, "prune", "-f", file, "-o", "json")

@@ -266,7 +266,7 @@ func TestPrune_ReportsIntendedLowerRetentionOnce(t *testing.T) {
 	quietly := func(spec string) string {
 		return finish(t, command(url, "prune", "--quiet", "-f", writeManifest(t, spec)), nil).must(t, exitDone).stderr
 	}
-	must.Equal(t, quietly(year+"redelivery: {maxDowntime: 300h}"), "")
+	must.Equal(t, quietly("retention: {applicationPeriod: 365d}, redelivery: {maxDowntime: 300h}"), "")
 	must.Contain(t, quietly(year), "PreviousRetention")
 	must.Equal(t, quietly(year), "")
 }
