@@ -6,8 +6,13 @@ go_env = $(shell go env $(1) 2>/dev/null || true)
 
 # Builds, tests and tools use the same flags, so that Go compiles each dependency once.
 # "make lint" runs go vet. In "go test", it would also analyze every dependency.
+# The binaries are stripped, so debug information would be wasted. For a debugger, use plain "go build".
+SHARED_FLAGS = -trimpath -vet=off -gcflags=all=-dwarf=false
 export CGO_ENABLED := 0
-export GOFLAGS := $(filter-out -trimpath -vet=off,$(call go_env,GOFLAGS)) -trimpath -vet=off
+export GOFLAGS := $(filter-out $(SHARED_FLAGS),$(call go_env,GOFLAGS)) $(SHARED_FLAGS)
+# GOGC trades memory for CPU time, mostly in the compiler. Tests that measure memory must not inherit it.
+build demo test: export GOGC ?= 400
+bin/image/%/inbox: export GOGC ?= 400
 # With -trimpath, a shared cache would replay the findings of another checkout under its paths.
 export GOLANGCI_LINT_CACHE := $(CURDIR)/bin/lint-cache
 
@@ -62,39 +67,34 @@ help: ## Show this help.
 ## Try and test
 
 # The demo is built first because "go run" reports Ctrl-C as an error.
+# It installs the node's packages itself, once it knows that the node can run.
 .PHONY: demo
-demo: PURPOSE = $(if $(CLI),cli,demo)
-demo: demo-notice dependencies build ## Run the demo on a local cluster. KEEP=1 keeps it running; CLI=1 uses no cluster.
+demo: PURPOSE = cli
+demo: dependencies build ## Run the demo on a local cluster. KEEP=1 keeps it running; CLI=1 uses no cluster.
 	@hack/with-progress "Still compiling the demo" go build -o bin/demo ./hack/demo
 	@bin/demo $(if $(KEEP),-keep) $(if $(CLI),-cli)
-
-# Warns if the demo will compile Kubernetes. The CLI and an existing cluster need no local node.
-.PHONY: demo-notice
-demo-notice:
-	@[ -n "$(CLI)$(INBOX_TEST_CONTEXT)" ] || \
-		hack/with-progress "Checking whether Kubernetes must be compiled" go -C hack/cluster run ./notice
 
 # The tests have two tiers, which build tags select. CONTRIBUTING.md says which tier a test belongs to.
 FIRST_TIER = -tags integration -timeout 30m
 # Many tests of the second tier wait for a timeout, so two per package would leave two cores idle at times.
 BOTH_TIERS = -tags integration,extended -parallel 4 -timeout 30m
-with_api_server = assets=$$(go -C hack/cluster run . binaries --envtest) && KUBEBUILDER_ASSETS="$$assets"
+with_api_server = assets=$$(go -C hack/cluster run ./envtest) && KUBEBUILDER_ASSETS="$$assets"
 # gotestsum prints each package's result as it arrives, and ends with the number of tests.
 GOTESTSUM = $(call tool,gotestsum) --format pkgname --format-hide-empty-pkg --format-icons text --
 
-# GOGC trades memory for CPU time in the compiler, the tests and the API server.
 .PHONY: test
 test: PURPOSE = test
 test: dependencies ## Run the unit tests, and the integration tests against PostgreSQL, Redis and an API server.
 	@echo "With a cold build cache, it takes a few minutes before the first result appears."
 	@for module in . hack/cluster; do hack/with-progress "Still downloading Go modules" go -C $$module mod download || exit; done
-	@$(with_api_server) GOGC=400 $(GOTESTSUM) $(FIRST_TIER) ./...
+	@$(with_api_server) $(GOTESTSUM) $(FIRST_TIER) ./...
 
 # The end-to-end tests mostly wait, so the parts without timeouts run meanwhile.
 # .github/workflows/test.yaml lists the same parts.
 .PHONY: test-all
 test-all: ## Run make test and every other check, including the end-to-end tests.
-	@hack/run-parts test dependencies test-extended test-race test-model test-faults test-chart test-versions test-e2e \
+	@hack/run-parts test dependencies test-extended test-race test-model test-faults test-chart test-versions \
+		test-node test-e2e \
 		--meanwhile fmt-check check-generated lint coverage test-tools test-alerts test-site
 
 .PHONY: check
@@ -105,6 +105,7 @@ check: fmt-check check-generated lint coverage ## Run the checks and tests that 
 .PHONY: test-tools
 test-tools: ## Run the unit tests of the nested modules.
 	@for module in $(filter-out . hack/promtool,$(MODULES)); do (set -x; go -C $$module test -count=1 ./...) || exit; done
+	GOOS=darwin go -C hack/cluster build -o /dev/null ./envtest # "make test" needs it on macOS too
 
 .PHONY: coverage
 coverage: ## Fail unless the tests cover every statement of the redelivery window.
@@ -172,6 +173,11 @@ test-kubernetes: ## Test other API server versions (KUBERNETES_VERSIONS="1.32"; 
 .PHONY: test-alerts
 test-alerts: ## Test the alerts and the dashboard with Prometheus' own promtool and query engine.
 	cd hack/promtool && go test -count=1 -tags integration -timeout 30m ./...
+
+.PHONY: test-node
+test-node: ## Test the local node itself: pods, crashes, and that it leaves the host unchanged.
+	@go -C hack/cluster run . check || { echo "NOT TESTED: the local node, because this host cannot run it"; exit 1; }
+	go -C hack/cluster test -tags e2e -count=1 -timeout 20m -v .
 
 .PHONY: test-e2e
 test-e2e: ## Run the end-to-end tests on a local node, or in the kubeconfig context INBOX_TEST_CONTEXT.
@@ -324,6 +330,7 @@ test-release: dependencies ## Install the manifest, chart and image in dist/rele
 	go test -tags e2e -count=1 -timeout 30m -v -run TestRelease ./test/chart
 
 .PHONY: test-gitops
+test-gitops: PURPOSE = demo
 test-gitops: dependencies ## Deploy with real Flux controllers on a real node. Not part of make test-all.
 	go -C test/gitops build -buildvcs=false -ldflags '-s -w' -o $(CURDIR)/bin/flux/ tool
 	cd test/gitops && go test -tags e2e -count=1 -timeout 40m -v -run TestFlux .

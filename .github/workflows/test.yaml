@@ -31,6 +31,7 @@ jobs:
         - {name: versions, targets: dependencies test-versions}
         - {name: chart, targets: test-chart}
         - {name: alerts, targets: test-alerts}
+        - {name: node, targets: dependencies test-node}
         - {name: e2e, targets: dependencies test-e2e}
         # Only on GitHub.
         - {name: flux, targets: test-gitops}

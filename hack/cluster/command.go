@@ -62,8 +62,8 @@ func (o *options) complete() error {
 
 func (o *options) layout() node.Layout { return node.Layout{Dir: o.directory} }
 
-// ensure returns a directory that contains the binaries of set.
-func (o *options) ensure(cmd *cobra.Command, set []binaries.Binary, show *progress.Printer) (string, error) {
+// ensure returns a directory that contains the node's binaries.
+func (o *options) ensure(cmd *cobra.Command, show *progress.Printer) (string, error) {
 	if o.binaries != "" {
 		return filepath.Abs(o.binaries)
 	}
@@ -77,29 +77,20 @@ func (o *options) ensure(cmd *cobra.Command, set []binaries.Binary, show *progre
 			return "", err
 		}
 	}
-	cache, err := os.UserCacheDir()
-	if err != nil {
-		return "", fmt.Errorf("find the user's cache directory: %w", err)
-	}
-	directory, err := binaries.Directory(cache, source)
+	directory, err := binaries.Directory(source)
 	if err != nil {
 		return "", err
 	}
-	return directory, binaries.Ensure(cmd.Context(), source, directory, set, show)
+	return directory, binaries.Ensure(cmd.Context(), source, directory, binaries.All(), show)
 }
 
 func newBinaries(o *options) *cobra.Command {
-	var envtest bool
-	cmd := &cobra.Command{
+	return &cobra.Command{
 		Use:   "binaries",
 		Short: "Download or build missing binaries and print their directory",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			set := binaries.All()
-			if envtest {
-				set = binaries.Envtest()
-			}
-			directory, err := o.ensure(cmd, set, progress.New(os.Stderr))
+			directory, err := o.ensure(cmd, progress.New(os.Stderr))
 			if err != nil {
 				return err
 			}
@@ -107,8 +98,6 @@ func newBinaries(o *options) *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().BoolVar(&envtest, "envtest", false, "only kube-apiserver, etcd and kubectl, for KUBEBUILDER_ASSETS")
-	return cmd
 }
 
 func newKubeconfig(o *options) *cobra.Command {

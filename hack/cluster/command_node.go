@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/messaginginbox/operator/hack/cluster/binaries"
 	"github.com/messaginginbox/operator/hack/cluster/elevate"
 	"github.com/messaginginbox/operator/hack/cluster/image"
 	"github.com/messaginginbox/operator/hack/cluster/node"
@@ -28,7 +27,7 @@ func newUp(o *options) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if tools.Binaries, err = o.ensure(cmd, binaries.All(), show); err != nil {
+			if tools.Binaries, err = o.ensure(cmd, show); err != nil {
 				return err
 			}
 			if !elevate.Root() {
@@ -58,20 +57,23 @@ func newUp(o *options) *cobra.Command {
 }
 
 func newCheck(o *options) *cobra.Command {
-	return &cobra.Command{
+	var onlyPrivileges bool
+	cmd := &cobra.Command{
 		Use:   "check",
 		Short: "Fail if this host cannot run a node",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if _, err := node.FindTools(); err != nil {
+			if _, err := node.FindTools(); err != nil && !onlyPrivileges {
 				return err
 			}
 			if !elevate.Root() {
-				return elevate.Run(cmd.Context(), []string{"check", "--dir", o.directory})
+				return elevate.Run(cmd.Context(), []string{"check", "--privileges", "--dir", o.directory})
 			}
 			return node.CheckPrivileges(o.layout())
 		},
 	}
+	cmd.Flags().BoolVar(&onlyPrivileges, "privileges", false, "ignore missing packages, to see whether installing them would help")
+	return cmd
 }
 
 func newDown(o *options) *cobra.Command {

@@ -1,10 +1,12 @@
 // Command demo retries an old failed message twice: Symfony alone ships its order again, and with
-// the operator the message is skipped. If the host cannot run a Kubernetes node, the demo uses the
-// CLI instead. Run it with "make demo", which also builds bin/inbox.
+// the operator the message is skipped. The demo uses the CLI instead if the host cannot run a
+// Kubernetes node, or would have to compile Kubernetes unasked. Run it with "make demo", which
+// also builds bin/inbox.
 package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"maps"
@@ -20,7 +22,7 @@ import (
 )
 
 func main() {
-	keep := flag.Bool("keep", false, "keep the cluster and the database running until Ctrl-C")
+	keep := flag.Bool("keep", false, "keep the cluster and the database running until Ctrl-C; compiles Kubernetes if necessary")
 	cli := flag.Bool("cli", false, "use the CLI instead of a cluster")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -38,15 +40,29 @@ func run(ctx context.Context, cli, keep bool) error {
 		return err
 	}
 	d := &demo{out: os.Stdout, binary: binary, keep: keep}
-	if !cli {
-		d.printf("Checking whether this host can run a Kubernetes node.")
-		if err = environment.Check(ctx); err == nil {
-			return d.runInCluster(ctx)
-		}
+	if cli {
+		return d.runWithCLI(ctx)
+	}
+	d.printf("Checking whether this host can run a Kubernetes node.")
+	err = environment.InstallRequirements(ctx, keep, os.Stderr)
+	switch {
+	case err == nil:
+		return d.runInCluster(ctx)
+	case errors.Is(err, environment.ErrNotPrebuilt):
+		d.printf("Kubernetes would have to be compiled first.")
+		d.epilogue = seeOperator
+	default:
 		d.printf("This host cannot run a Kubernetes node: %v", err)
 	}
 	return d.runWithCLI(ctx)
 }
+
+const seeOperator = `
+
+To see the operator itself, put micromamba, mamba or conda on your PATH, and run
+"make demo" again. Or compile Kubernetes, which takes half an hour on two cores:
+
+    make demo KEEP=1`
 
 // finish returns at once, unless -keep is set. Then it creates an empty database for the tutorial,
 // writes the variables for a second shell to a file, and waits for Ctrl-C. command is the command
@@ -54,7 +70,7 @@ func run(ctx context.Context, cli, keep bool) error {
 func (d *demo) finish(ctx context.Context, server *pgtest.Server, command string, variables map[string]string) error {
 	const file, tutorialDatabase = "dist/demo.env", "shop"
 	if !d.keep {
-		d.printf("\nCleaning up. To explore on your own, run: %s KEEP=1", command)
+		d.printf("\nCleaning up. To explore on your own, run: %s KEEP=1%s", command, d.epilogue)
 		return nil
 	}
 	if err := server.CreateDatabase(ctx, tutorialDatabase); err != nil {

@@ -92,8 +92,10 @@ type demo struct {
 	out    io.Writer
 	binary string // path of the CLI
 	keep   bool
-	shop   consumer.Shop
-	result result
+	// epilogue is printed last, unless keep is set.
+	epilogue string
+	shop     consumer.Shop
+	result   result
 }
 
 // result is the outcome of both acts.

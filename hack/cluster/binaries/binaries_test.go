@@ -167,23 +167,23 @@ func TestLinkPrebuilt_UsesPathOnlyIfComplete(t *testing.T) {
 	}
 }
 
-func TestCompilesKubernetes_OnlyWithoutAnotherSource(t *testing.T) {
+func TestInstallPrebuilt_FailsInsteadOfCompiling(t *testing.T) {
 	for name, test := range map[string]struct {
 		cached, onPath []Binary
-		want           bool
+		wantErr        bool
 	}{
-		"new host":               {want: true},
-		"only kubectl on PATH":   {onPath: []Binary{{Name: "kubectl"}}, want: true},
-		"cached only by envtest": {cached: Envtest(), want: true},
+		"new host":               {wantErr: true},
+		"only kubectl on PATH":   {onPath: []Binary{{Name: "kubectl"}}, wantErr: true},
+		"cached only by envtest": {cached: Envtest(), wantErr: true},
 		"cached":                 {cached: All()},
 		"on PATH":                {onPath: All()},
-		"conda client on PATH":   {onPath: []Binary{{Name: "mamba"}}},
+		"conda client fails":     {onPath: []Binary{{Name: "mamba"}}, wantErr: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Setenv("PATH", directoryWith(t, test.onPath))
-			got, err := CompilesKubernetes(directoryWith(t, test.cached))
-			if err != nil || got != test.want {
-				t.Errorf("got %t, %v; want %t", got, err, test.want)
+			err := InstallPrebuilt(t.Context(), directoryWith(t, test.cached), Kubernetes(), progress.New(os.Stderr))
+			if (err != nil) != test.wantErr {
+				t.Errorf("error = %v, want one: %t", err, test.wantErr)
 			}
 		})
 	}

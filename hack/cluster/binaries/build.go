@@ -6,11 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"golang.org/x/sys/unix"
@@ -18,8 +16,28 @@ import (
 	"github.com/messaginginbox/operator/hack/cluster/progress"
 )
 
-// Ensure adds the missing binaries of set to directory. Concurrent calls are serialized.
+// Ensure adds the missing binaries of set to directory. It compiles those that have no prebuilt copy.
 func Ensure(ctx context.Context, source, directory string, set []Binary, show *progress.Printer) error {
+	if err := InstallPrebuilt(ctx, directory, set, show); err != nil {
+		show.Note("Some binaries will be compiled. Kubernetes takes about half an hour on two cores.\n%v", err)
+	}
+	return compile(ctx, source, directory, set, show)
+}
+
+func compile(ctx context.Context, source, directory string, set []Binary, show *progress.Printer) error {
+	return addMissing(directory, set, show, func(missing []Binary) error {
+		for i, binary := range missing {
+			show.Step("building %s, %d of %d", binary.Name, i+1, len(missing))
+			if err := build(ctx, source, directory, binary); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// addMissing calls add with the binaries of set that directory lacks. Concurrent calls are serialized.
+func addMissing(directory string, set []Binary, show *progress.Printer, add func(missing []Binary) error) error {
 	missing, err := missingIn(directory, set)
 	if err != nil || len(missing) == 0 {
 		return err
@@ -36,21 +54,7 @@ func Ensure(ctx context.Context, source, directory string, set []Binary, show *p
 	if missing, err = missingIn(directory, set); err != nil {
 		return err
 	}
-	for _, module := range slices.Sorted(maps.Keys(condaPackages)) {
-		if err = linkPrebuilt(ctx, directory, module, missing, show); err != nil {
-			show.Note("%s will be compiled from source, which is slow: %v", module, err)
-		}
-	}
-	if missing, err = missingIn(directory, set); err != nil {
-		return err
-	}
-	for i, binary := range missing {
-		show.Step("building %s, %d of %d", binary.Name, i+1, len(missing))
-		if err := build(ctx, source, directory, binary); err != nil {
-			return err
-		}
-	}
-	return nil
+	return add(missing)
 }
 
 func missingIn(directory string, set []Binary) ([]Binary, error) {

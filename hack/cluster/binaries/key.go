@@ -14,7 +14,11 @@ import (
 var keyFiles = []string{"kubernetes/go.mod", "kubernetes/go.sum", "coredns/go.mod", "coredns/main.go", "pause/main.go"}
 
 // Directory returns the cache directory for the current versions, flags and platform.
-func Directory(cache, source string) (string, error) {
+func Directory(source string) (string, error) {
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		return "", fmt.Errorf("find the user's cache directory: %w", err)
+	}
 	key, err := cacheKey(source, runtime.GOOS, runtime.GOARCH, All())
 	if err != nil {
 		return "", err

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,8 +15,12 @@ import (
 	"github.com/messaginginbox/operator/hack/cluster/progress"
 )
 
-// prebuiltKubernetes is the version that is installed from conda-forge.
-const prebuiltKubernetes = "1.34.3"
+// prebuiltKubernetes is the version that is installed from conda-forge, and envtestKubernetes the one that
+// setup-envtest downloads.
+const (
+	prebuiltKubernetes = "1.34.3"
+	envtestKubernetes  = "1.34.x"
+)
 
 // condaPackages lists the conda-forge packages that provide the binaries of each module.
 var condaPackages = map[string][]string{
@@ -23,16 +28,17 @@ var condaPackages = map[string][]string{
 	"coredns":    {"coredns>=1.8.4"}, // the first version that reads discovery.k8s.io/v1
 }
 
-// CompilesKubernetes reports whether Ensure would compile Kubernetes to complete a node's binaries in
-// directory. It changes nothing, and assumes that a conda client will succeed.
-func CompilesKubernetes(directory string) (bool, error) {
-	const module = "kubernetes"
-	missing, err := missingIn(directory, ofModule(All(), module))
-	if err != nil || len(missing) == 0 {
-		return false, err
-	}
-	_, installed := findInstalled(condaPrefix(directory, module), missing)
-	return !installed && condaClient() == "", nil
+// InstallPrebuilt adds the missing binaries of set to directory, except our own, without compiling any.
+func InstallPrebuilt(ctx context.Context, directory string, set []Binary, show *progress.Printer) error {
+	return addMissing(directory, set, show, func(missing []Binary) error {
+		var failures []error
+		for _, module := range slices.Sorted(maps.Keys(condaPackages)) {
+			if err := linkPrebuilt(ctx, directory, module, missing, show); err != nil {
+				failures = append(failures, fmt.Errorf("download %s: %w", module, err))
+			}
+		}
+		return errors.Join(failures...)
+	})
 }
 
 // linkPrebuilt links the missing binaries of a module into directory, from PATH if all of them are
@@ -111,7 +117,7 @@ func condaClient() string {
 func condaCreate(ctx context.Context, prefix string, packages []string, show *progress.Printer) error {
 	client := condaClient()
 	if client == "" {
-		return errors.New("to download it instead, put micromamba, mamba or conda on PATH and run this command again")
+		return errors.New("neither micromamba, mamba nor conda is on PATH")
 	}
 	show.Step("installing %s with %s", strings.Join(packages, " "), client)
 	args := []string{"create", "--yes", "--quiet", "--prefix", prefix, "--override-channels", "--channel", "conda-forge"}

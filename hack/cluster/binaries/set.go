@@ -40,6 +40,9 @@ func All() []Binary {
 	)
 }
 
+// Kubernetes lists the binaries of All that take long to compile.
+func Kubernetes() []Binary { return ofModule(All(), "kubernetes") }
+
 func kubernetes(name string) Binary {
 	const version = " -X k8s.io/component-base/version."
 	return Binary{

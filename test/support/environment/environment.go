@@ -16,7 +16,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"sync"
 
@@ -50,29 +49,6 @@ type Environment struct {
 
 	mu         sync.Mutex
 	namespaces []string // created by this run
-}
-
-// Check returns an error if no cluster is selected and this host cannot run the local node.
-func Check(ctx context.Context) error {
-	if os.Getenv(contextVariable) != "" {
-		return nil
-	}
-	if runtime.GOOS != "linux" {
-		return errors.New("the node needs Linux")
-	}
-	root, err := checkout.Root()
-	if err != nil {
-		return err
-	}
-	output, err := clusterCommand(ctx, root, "check").CombinedOutput()
-	if _, problem, found := strings.Cut(string(output), "error: "); found {
-		problem, _, _ = strings.Cut(problem, "\n")
-		return errors.New(problem)
-	}
-	if err != nil {
-		return fmt.Errorf("%w\n%s", err, output)
-	}
-	return nil
 }
 
 // Up starts an environment and writes its progress to log. On an error it cleans up; otherwise the
