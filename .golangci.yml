@@ -141,6 +141,13 @@ linters:
           files: ["**/controllers/**", "**/internal/operator/**"]
           deny:
             - {pkg: github.com/messaginginbox/operator/internal/cli, desc: imports run downwards only}
+        # The CLI links these packages, and either import would add hundreds of packages to its build.
+        cli-build-time:
+          list-mode: lax
+          files: ["**/cmd/inbox/**", "**/api/**", "**/internal/**", "!**/internal/operator/**", "!$test"]
+          deny:
+            - {pkg: sigs.k8s.io/controller-runtime, desc: the CLI uses k8s.io/client-go/rest}
+            - {pkg: k8s.io/client-go/kubernetes, desc: the CLI uses k8s.io/client-go/rest}
         api:
           list-mode: lax
           files: ["**/api/**"]

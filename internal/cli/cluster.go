@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -11,11 +12,13 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/serializer"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 )
@@ -62,9 +65,13 @@ func (c *cluster) addAllNamespacesFlag(command *cobra.Command) {
 	command.Flags().BoolVarP(&c.allNamespaces, "all-namespaces", "A", false, "list resources in all namespaces")
 }
 
-// connection provides access to a cluster.
+// inboxResource is the resource type in the API server's paths.
+const inboxResource = "messaginginboxes"
+
+// connection provides access to a cluster. It uses the REST client, because controller-runtime's
+// client would add over 300 packages to the build.
 type connection struct {
-	client.Client
+	client    *rest.RESTClient
 	namespace string
 }
 
@@ -86,18 +93,39 @@ func (c *cluster) connect() (*connection, error) {
 	if err = errors.Join(corev1.AddToScheme(scheme), v1alpha1.AddToScheme(scheme)); err != nil {
 		return nil, err
 	}
-	kube, err := client.New(config, client.Options{Scheme: scheme})
+	config.APIPath = "/apis"
+	config.GroupVersion = &v1alpha1.GroupVersion
+	config.NegotiatedSerializer = serializer.NewCodecFactory(scheme).WithoutConversion()
+	config.UserAgent = rest.DefaultKubernetesUserAgent()
+	client, err := rest.RESTClientFor(config)
 	if err != nil {
 		return nil, fmt.Errorf("connecting to the cluster: %w", err)
 	}
-	return &connection{Client: kube, namespace: namespace}, nil
+	return &connection{client: client, namespace: namespace}, nil
 }
 
 // inbox gets the named resource from the connection's namespace.
 func (c *connection) inbox(ctx context.Context, name string) (*v1alpha1.MessagingInbox, error) {
 	inbox := &v1alpha1.MessagingInbox{}
-	if err := c.Get(ctx, client.ObjectKey{Namespace: c.namespace, Name: name}, inbox); err != nil {
+	request := c.client.Get().Namespace(c.namespace).Resource(inboxResource).Name(name)
+	if err := request.Do(ctx).Into(inbox); err != nil {
 		return nil, fmt.Errorf("reading %s in namespace %s: %w", name, c.namespace, explainMissingCRD(err))
+	}
+	setKind(inbox)
+	return inbox, nil
+}
+
+// patch applies a merge patch to the named resource and returns the result. Server-side apply would
+// take the fields from their manager.
+func (c *connection) patch(ctx context.Context, name string, changes map[string]any) (*v1alpha1.MessagingInbox, error) {
+	body, err := json.Marshal(changes)
+	if err != nil {
+		return nil, err
+	}
+	inbox := &v1alpha1.MessagingInbox{}
+	request := c.client.Patch(types.MergePatchType).Namespace(c.namespace).Resource(inboxResource).Name(name)
+	if err = request.Param("fieldManager", fieldManager).Body(body).Do(ctx).Into(inbox); err != nil {
+		return nil, explainMissingCRD(err)
 	}
 	setKind(inbox)
 	return inbox, nil
@@ -115,12 +143,12 @@ func (c *connection) onlyInbox(ctx context.Context, name string) ([]*v1alpha1.Me
 func (c *connection) inboxes(ctx context.Context, allNamespaces bool) (*v1alpha1.MessagingInboxList, error) {
 	list := &v1alpha1.MessagingInboxList{}
 	where := "all namespaces"
-	var options []client.ListOption
+	namespace := metav1.NamespaceAll
 	if !allNamespaces {
 		where = "namespace " + c.namespace
-		options = append(options, client.InNamespace(c.namespace))
+		namespace = c.namespace
 	}
-	if err := c.List(ctx, list, options...); err != nil {
+	if err := c.client.Get().Namespace(namespace).Resource(inboxResource).Do(ctx).Into(list); err != nil {
 		return nil, fmt.Errorf("listing the resources of %s: %w", where, explainMissingCRD(err))
 	}
 	list.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind(v1alpha1.Kind + "List"))
@@ -130,9 +158,10 @@ func (c *connection) inboxes(ctx context.Context, allNamespaces bool) (*v1alpha1
 	return list, nil
 }
 
-// explainMissingCRD wraps a no-match error with a hint that the CRD is not installed.
+// explainMissingCRD adds a hint if the API server does not know the resource type. It then answers
+// with a plain 404 page, whereas a missing resource gets a Status object.
 func explainMissingCRD(err error) error {
-	if meta.IsNoMatchError(err) {
+	if apierrors.IsNotFound(err) && apierrors.IsUnexpectedServerError(err) {
 		return fmt.Errorf("the operator's CRD is not installed in this cluster: %w", err)
 	}
 	return err
@@ -154,7 +183,7 @@ func inboxName(argument string) string {
 	resource, name, _ := strings.Cut(argument, "/")
 	resource, group, _ := strings.Cut(strings.ToLower(resource), ".")
 	api := v1alpha1.GroupVersion
-	if name != "" && slices.Contains([]string{"inbox", "messaginginbox", "messaginginboxes"}, resource) &&
+	if name != "" && slices.Contains([]string{"inbox", "messaginginbox", inboxResource}, resource) &&
 		slices.Contains([]string{"", api.Group, api.Version + "." + api.Group}, group) {
 		return name
 	}

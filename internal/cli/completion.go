@@ -48,7 +48,7 @@ func (c *cluster) completeNamespaces(
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
 	var list corev1.NamespaceList
-	if err := connected.List(command.Context(), &list); err != nil {
+	if err := connected.client.Get().AbsPath("/api/v1/namespaces").Do(command.Context()).Into(&list); err != nil {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
 	names := make([]string, 0, len(list.Items))

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
@@ -54,7 +53,7 @@ func (o *output) humanReadable() bool {
 }
 
 // print writes an object in a machine-readable format.
-func (o *output) print(out io.Writer, object client.Object) error {
+func (o *output) print(out io.Writer, object *v1alpha1.MessagingInbox) error {
 	if o.format == outputName {
 		kind := object.GetObjectKind().GroupVersionKind().GroupKind()
 		_, err := fmt.Fprintf(out, "%s/%s\n", strings.ToLower(kind.String()), object.GetName())
@@ -80,7 +79,7 @@ func (o *output) printList(out io.Writer, list *v1alpha1.MessagingInboxList) err
 }
 
 // withoutManagedFields omits the managed fields, as kubectl does.
-func (o *output) withoutManagedFields(object client.Object) {
+func (o *output) withoutManagedFields(object *v1alpha1.MessagingInbox) {
 	if !o.managedFields {
 		object.SetManagedFields(nil)
 	}

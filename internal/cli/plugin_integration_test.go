@@ -40,8 +40,8 @@ func TestSuspendAndResume_PatchOneField(t *testing.T) {
 		t.Errorf("the spec was\n%s\nand is\n%s", before, after)
 	}
 	runPlugin(t, "resume", "orders", "-n", namespace).must(t, exitDone, "orders was not suspended")
-	runPlugin(t, "suspend", "nothing", "-n", namespace).must(t, exitFailure, `reading nothing in namespace `+namespace,
-		"not found")
+	runPlugin(t, "suspend", "nothing", "-n", namespace).must(t, exitFailure,
+		"reading nothing in namespace "+namespace+`: messaginginboxes.messaginginbox.dev "nothing" not found`)
 }
 
 func encode(t *testing.T, value any) string {
@@ -224,6 +224,7 @@ func TestWindowAndCompletion_ReadCluster(t *testing.T) {
 		t.Errorf("the completions are\n%s", out.stdout)
 	}
 	runPlugin(t, "__complete", "suspend", "-n", namespace, "").must(t, exitDone, "newsletter\norders\n:4\n")
+	runPlugin(t, "__complete", "status", "-n", namespace).must(t, exitDone, namespace+"\n")
 }
 
 func TestPlugin_PrintsEmptyListsInJSON(t *testing.T) {

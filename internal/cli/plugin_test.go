@@ -1,6 +1,10 @@
 package cli
 
 import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
 	"strings"
 	"testing"
 
@@ -38,6 +42,16 @@ func TestCommands_HaveHelp(t *testing.T) {
 	}
 	visit(NewCommand([]string{"inbox"}))
 	visit(NewCommand([]string{pluginBinary}))
+}
+
+func TestPlugin_ExplainsMissingCRD(t *testing.T) {
+	server := httptest.NewServer(http.NotFoundHandler()) // An API server answers so for an unknown group.
+	defer server.Close()
+	for _, arguments := range []string{"status", "status orders", "prune orders --now"} {
+		command := NewPluginCommand()
+		command.SetArgs(append(strings.Fields(arguments), "--kubeconfig", os.DevNull, "--server", server.URL))
+		must.Contain(t, fmt.Sprint(command.Execute()), "the operator's CRD is not installed in this cluster")
+	}
 }
 
 func TestInboxName_AcceptsResourceTypes(t *testing.T) {

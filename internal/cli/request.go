@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/display"
@@ -125,13 +123,11 @@ func (r *runRequest) run(command *cobra.Command, name, kind string) error {
 
 // annotate sets an annotation and returns the updated resource.
 func (c *connection) annotate(ctx context.Context, name, key, value string) (*v1alpha1.MessagingInbox, error) {
-	inbox := &v1alpha1.MessagingInbox{ObjectMeta: metav1.ObjectMeta{Namespace: c.namespace, Name: name}}
-	patch := client.MergeFrom(inbox.DeepCopy())
-	inbox.Annotations = map[string]string{key: value}
-	if err := c.Patch(ctx, inbox, patch, client.FieldOwner(fieldManager)); err != nil {
-		return nil, fmt.Errorf("annotating %s in namespace %s: %w", name, c.namespace, explainMissingCRD(err))
+	annotations := map[string]string{key: value}
+	inbox, err := c.patch(ctx, name, map[string]any{"metadata": map[string]any{"annotations": annotations}})
+	if err != nil {
+		return nil, fmt.Errorf("annotating %s in namespace %s: %w", name, c.namespace, err)
 	}
-	setKind(inbox)
 	return inbox, nil
 }
 

@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 )
@@ -88,15 +87,12 @@ func (s *suspendCommand) run(command *cobra.Command, name string) error {
 	}
 	changed := inbox.Spec.Suspend != s.suspend
 	if changed {
-		before := inbox.DeepCopy()
-		inbox.Spec.Suspend = s.suspend
-		// Use a merge patch, because server-side apply would take the field from its manager.
-		if err := connected.Patch(command.Context(), inbox, client.MergeFrom(before),
-			client.FieldOwner(fieldManager)); err != nil {
+		owner := gitOpsManager(inbox)
+		inbox, err = connected.patch(command.Context(), name, suspendPatch(s.suspend))
+		if err != nil {
 			return fmt.Errorf("setting spec.suspend of %s in namespace %s: %w", name, connected.namespace, err)
 		}
-		setKind(inbox)
-		if owner := gitOpsManager(before); owner != "" {
+		if owner != "" {
 			command.PrintErrf("Warning: %s manages this resource and may revert the change. Set spec.suspend: %t in its manifest.\n",
 				owner, s.suspend)
 		}
@@ -105,6 +101,14 @@ func (s *suspendCommand) run(command *cobra.Command, name string) error {
 		command.PrintErrln("Warning:", renewalWarning(inbox.Status.Renewal))
 	}
 	return s.printResult(command, inbox, changed)
+}
+
+// suspendPatch sets spec.suspend or removes it, so that a resumed resource matches its manifest again.
+func suspendPatch(suspend bool) map[string]any {
+	if suspend {
+		return map[string]any{"spec": map[string]any{"suspend": true}}
+	}
+	return map[string]any{"spec": map[string]any{"suspend": nil}}
 }
 
 // gitOpsManager returns the name of a field manager that may revert changes to the spec, or "". It
