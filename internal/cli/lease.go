@@ -61,7 +61,7 @@ remain, or an error.`,
 
 func exactlyOneLeaseID(command *cobra.Command, arguments []string) error {
 	if len(arguments) != 1 || isFile(arguments[0]) {
-		return fmt.Errorf("%s takes one lease id as its argument; name the manifest with -f", command.CommandPath())
+		return fmt.Errorf("%s takes one lease id as its argument; name the manifest with -f", command.Name())
 	}
 	return nil
 }

@@ -86,12 +86,12 @@ func noResource(clusterCommand string) cobra.PositionalArgs {
 			return nil
 		case strings.Contains(arguments[0], "://"):
 			return fmt.Errorf("%s takes no URL as an argument: set the environment variable %s to it",
-				command.CommandPath(), databaseURLVariable)
+				command.Name(), databaseURLVariable)
 		case clusterCommand == "" || isFile(arguments[0]):
-			return fmt.Errorf("%s takes no arguments; name the manifest with -f", command.CommandPath())
+			return fmt.Errorf("%s takes no arguments; name the manifest with -f", command.Name())
 		}
 		return fmt.Errorf("%s reads a manifest, which -f names; for a resource in a cluster, run: %s %s",
-			command.CommandPath(), pluginName, fmt.Sprintf(clusterCommand, arguments[0]))
+			command.Name(), pluginName, fmt.Sprintf(clusterCommand, arguments[0]))
 	}
 }
 
