@@ -67,8 +67,12 @@ func pointTo(root, other *cobra.Command, installation string) {
 			namesake.SetFlagErrorFunc(foreignFlagError(foreign))
 			continue
 		}
-		advice := fmt.Sprintf("%q is not a command of %q; run %q. %s",
-			foreign.Name(), root.CommandPath(), foreign.CommandPath(), installation)
+		nextStep := fmt.Sprintf("run %q", foreign.CommandPath())
+		if foreign.Name() == "status" { // Users without a cluster try this command too.
+			nextStep = `for a manifest, run "inbox check -f FILE". For a cluster, ` + nextStep
+		}
+		advice := fmt.Sprintf("%q is not a command of %q; %s. %s",
+			foreign.Name(), root.CommandPath(), nextStep, installation)
 		root.AddCommand(&cobra.Command{
 			Use:                foreign.Name(),
 			Short:              advice,
