@@ -72,6 +72,7 @@ func newAuditCommand() *cobra.Command {
 	flags.BoolVar(&a.list, "list", false, "print a verdict for each failed message")
 	flags.StringSliceVar(&a.verdicts, "verdict", nil, "with --list, print only these verdicts")
 	flags.StringSliceVar(&a.failureQueues, "failure-queue", nil, "with --list, also print all messages of these queues")
+	complete(command, "verdict", listOf(audit.Verdicts))
 	command.MarkFlagsMutuallyExclusive("table", "filename")
 	return command
 }

@@ -89,3 +89,15 @@ func filterByPrefix(names []string, typed string) []string {
 func oneOf(values ...string) cobra.CompletionFunc {
 	return cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp)
 }
+
+// listOf completes the last value of a flag that takes several, separated by commas.
+func listOf[T ~string](values []T) cobra.CompletionFunc {
+	return func(_ *cobra.Command, _ []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
+		earlier := typed[:strings.LastIndex(typed, ",")+1]
+		lists := make([]string, 0, len(values))
+		for _, value := range values {
+			lists = append(lists, earlier+string(value))
+		}
+		return filterByPrefix(lists, typed), cobra.ShellCompDirectiveNoFileComp
+	}
+}

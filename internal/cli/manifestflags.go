@@ -41,6 +41,7 @@ func addManifestFlags(command *cobra.Command, files *[]string, output *string) {
 // addFormatFlag adds -o with the formats text and json.
 func addFormatFlag(command *cobra.Command, output *string) {
 	command.Flags().StringVarP(output, "output", "o", outputText, "output format: text or json")
+	complete(command, "output", oneOf(outputText, outputJSON))
 	command.PreRunE = func(*cobra.Command, []string) error {
 		if *output != outputText && *output != outputJSON {
 			return fmt.Errorf("--output is %q; it can be %s or %s", *output, outputText, outputJSON)

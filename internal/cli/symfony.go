@@ -146,7 +146,17 @@ annotation ` + importer.KeepAnnotation + `, separated by commas.` + symfonyInput
 	command.Flags().StringVarP(&format, "output", "o", outputText, "output format: text or json")
 	command.Flags().StringSliceVar(&ignore, "ignore", nil, "rules to skip, separated by commas")
 	command.Flags().BoolVar(&strict, "strict", false, "also fail on warnings and notes")
+	complete(command, "output", oneOf(outputText, outputJSON))
+	complete(command, "ignore", listOf(ruleIDs()))
 	return command
+}
+
+func ruleIDs() []string {
+	var ids []string
+	for _, rule := range lint.Rules() {
+		ids = append(ids, rule.ID)
+	}
+	return ids
 }
 
 func printLintReport(out io.Writer, report lint.Report, format string, strict bool) error {
