@@ -119,6 +119,9 @@ func (r *Result) note(format string, args ...any) {
 // Import builds the resource for one inbox of the configuration.
 func Import(config *messenger.Configuration, options Options) (*Result, error) {
 	options.Name = cmp.Or(options.Name, DefaultName)
+	if err := checkNames(options); err != nil {
+		return nil, err
+	}
 	if options.SecretKey != "" && options.Secret == "" {
 		return nil, errors.New("--secret-key needs --secret")
 	}
