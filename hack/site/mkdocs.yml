@@ -25,8 +25,9 @@ nav:
 - Overview: README.md
 - Contents: docs/README.md
 - Getting started:
-  - Tutorial: docs/getting-started/tutorial.md
-  - Installation: docs/getting-started/install.md
+  - Tutorial for Kubernetes: docs/getting-started/tutorial.md
+  - Install on Kubernetes: docs/getting-started/install.md
+  - Run from cron: docs/guides/cron.md
   - FAQ: docs/getting-started/faq.md
 - Guides:
   - Import an application: docs/guides/import.md
@@ -36,7 +37,6 @@ nav:
   - For the database administrator: docs/guides/dba.md
   - Managed PostgreSQL: docs/guides/managed-postgresql.md
   - Observe transports: docs/guides/observe.md
-  - Run from cron: docs/guides/cron.md
   - GitOps: docs/guides/gitops.md
   - Staging, previews and restores: docs/guides/staging.md
   - Monitoring: docs/guides/monitoring.md
