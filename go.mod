@@ -3,6 +3,8 @@ module github.com/messaginginbox/operator
 go 1.26.0
 
 require (
+	github.com/creack/pty v1.1.24 // tests: a real terminal
+	github.com/fatih/color v1.19.0 // colors on a terminal
 	github.com/go-logr/logr v1.4.4 // logging
 	github.com/google/go-cmp v0.7.0 // tests: compares manifests
 	github.com/jackc/pgx/v5 v5.13.0 // PostgreSQL
@@ -66,6 +68,8 @@ require (
 	github.com/jackc/pgpassfile v1.0.0 // indirect
 	github.com/jackc/pgservicefile v0.0.0-20240606120523-5a60cdf6a761 // indirect
 	github.com/json-iterator/go v1.1.12 // indirect
+	github.com/mattn/go-colorable v0.1.14 // indirect
+	github.com/mattn/go-isatty v0.0.20 // indirect
 	github.com/modern-go/concurrent v0.0.0-20180306012644-bacd9c7ef1dd // indirect
 	github.com/modern-go/reflect2 v1.0.3-0.20250322232337-35a7c28c31ee // indirect
 	github.com/munnerz/goautoneg v0.0.0-20191010083416-a7dc8b61c822 // indirect

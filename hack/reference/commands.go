@@ -10,6 +10,11 @@ import (
 
 // scriptingSection describes the exit codes and the JSON output of the CLI and the plugin.
 var scriptingSection = strings.ReplaceAll(`
+## Terminals
+
+On a terminal, the commands wrap their prose and color their results. Set NO_COLOR=1 to disable the colors. Output to a
+file or a pipe has no colors.
+
 ## Exit codes
 
 A code means the same in every command. The description of a command gives its exact conditions.

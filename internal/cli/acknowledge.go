@@ -153,7 +153,7 @@ func findAcknowledgeable(inbox *v1alpha1.MessagingInbox, id string) *acknowledge
 
 func describeAcknowledgement(w *v1alpha1.Warning) string {
 	effect := cmp.Or(acknowledgeEffects[w.Reason], "has an effect that this version of the plugin does not know; see the runbook.")
-	return statusview.Warning(w, time.Now()) + "\nAcknowledging " + effect
+	return statusview.Warning(w, time.Now(), statusview.Palette{}) + "\nAcknowledging " + effect
 }
 
 func listAcknowledgeable(out io.Writer, inbox *v1alpha1.MessagingInbox, invocation string) error {

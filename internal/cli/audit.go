@@ -183,13 +183,14 @@ func failureQueues(spec *v1alpha1.MessagingInboxSpec) (names []string) {
 
 // reportOmissions prints which messages the list leaves out, and fails if a queue was not read.
 func reportOmissions(command *cobra.Command, r audit.Report) error {
+	width := listWidthOf(newStream(command.ErrOrStderr()))
 	for _, queue := range r.Unlisted {
 		line := fmt.Sprintf("Not listed: %s without a failure stamp in queue %q of %s. Use --failure-queue to list a queue.",
 			display.Count(queue.Messages, "message"), queue.Name, display.OneLine(queue.Source.String()))
-		command.PrintErrln(wrap(line, listWidth, ""))
+		command.PrintErrln(wrap(line, width, ""))
 	}
 	for _, line := range skippedTables(r) {
-		command.PrintErrln(wrap(line, listWidth, ""))
+		command.PrintErrln(wrap(line, width, ""))
 	}
 	if len(r.Problems) > 0 {
 		return fmt.Errorf("the list is incomplete: %s", display.OneLine(strings.Join(r.Problems, "; ")))
@@ -221,9 +222,11 @@ func printAudit(out io.Writer, r audit.Report, retentionNote string) error {
 	if r.EstimatedRecords >= audit.CountLimit {
 		estimate = " (estimate)"
 	}
-	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0) // Flush reports write errors.
+	s := newStream(out)
+	var text strings.Builder
+	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0) // A write to a builder cannot fail.
 	_, _ = fmt.Fprintf(table, "Table %s: %.1f MiB, %s%s\n\nTRANSPORT\tOLDEST RECORD\n",
-		r.Table, float64(r.Bytes)/(1<<20), display.Count(r.EstimatedRecords, "record"), estimate)
+		s.clean(r.Table), float64(r.Bytes)/(1<<20), display.Count(r.EstimatedRecords, "record"), estimate)
 	for _, transport := range r.Transports {
 		_, _ = fmt.Fprintf(table, "%s\t%s\n", display.OneLine(transport.Name), age(transport.OldestRecord))
 	}
@@ -232,18 +235,19 @@ func printAudit(out io.Writer, r audit.Report, retentionNote string) error {
 		_, _ = fmt.Fprintf(table, "%s\t%s\t%d\t%s\n",
 			cmp.Or(display.OneLine(queue.Name), "-"), display.OneLine(queue.Source.String()), queue.Messages, age(queue.Oldest))
 	}
-	_, _ = fmt.Fprintf(table, "\n%s\n", strings.Join(auditFindings(r, retentionNote), "\n"))
-	return table.Flush()
+	_, _ = fmt.Fprintf(table, "\n%s\n", strings.Join(auditFindings(s, r, retentionNote), "\n"))
+	_ = table.Flush()
+	return s.print(text.String())
 }
 
-func auditFindings(r audit.Report, retentionNote string) []string {
+func auditFindings(s stream, r audit.Report, retentionNote string) []string {
 	lines := skippedTables(r)
 	if r.Renewed > 0 {
 		lines = append(lines, fmt.Sprintf("Waiting messages whose records are renewed on time: %d (last scan %s ago)",
 			r.Renewed, duration.HumanDuration(max(r.Time.Sub(r.LastRenewal), 0))))
 	}
 	if r.WithoutID > 0 {
-		lines = append(lines, fmt.Sprintf("Waiting messages without an id: %d", r.WithoutID),
+		lines = append(lines, s.Caution(fmt.Sprintf("Waiting messages without an id: %d", r.WithoutID)),
 			"  They have no MessageIdStamp, so the inbox cannot protect them. inbox audit --list shows them.")
 	}
 	if !r.AtRisk {
@@ -251,25 +255,25 @@ func auditFindings(r audit.Report, retentionNote string) []string {
 		if r.WithoutID > 0 {
 			verdict = "The messages without an id all failed over 7 days ago. No other message in these queues is at risk."
 		}
-		return append(lines, verdict+" Other tables and brokers were not read.")
+		return append(lines, s.Good(verdict)+" Other tables and brokers were not read.")
 	}
 	if r.WithRecord > 0 {
 		when := "at any moment"
 		if left := r.EstimatedFirstDeletion.Sub(r.Time); left > 0 {
 			when = "in " + duration.HumanDuration(left)
 		}
-		lines = append(lines, fmt.Sprintf("Waiting messages that have a record: %d", r.WithRecord),
+		lines = append(lines, s.Bad(fmt.Sprintf("Waiting messages that have a record: %d", r.WithRecord)),
 			"  They were already handled, and only their records stop a retry from repeating the work.",
 			"  The first record can be deleted "+when+". "+retentionNote,
 			"  To keep these records, run the operator, or run inbox prune every hour.")
 	}
 	if r.OlderThanRecords > 0 {
-		lines = append(lines, fmt.Sprintf("Waiting messages older than the oldest record: at least %d", r.OlderThanRecords),
+		lines = append(lines, s.Bad(fmt.Sprintf("Waiting messages older than the oldest record: at least %d", r.OlderThanRecords)),
 			"  They failed before the inbox was enabled, or their records may have been deleted.",
 			"  Check them with inbox audit --list before you retry them.")
 	}
 	for _, problem := range r.Problems {
-		lines = append(lines, "Incomplete: "+display.OneLine(problem))
+		lines = append(lines, s.Bad("Incomplete:")+" "+display.OneLine(problem))
 	}
 	return lines
 }

@@ -21,13 +21,15 @@ import (
 const (
 	// alignedLines is the number of lines that are buffered to align their columns.
 	alignedLines = 1000
-	// listWidth is the width of the list. Only class names are shortened to fit it, so an unusually
-	// long id can exceed it.
+	// listWidth is the width of the list, unless the terminal is narrower. Only class names are shortened
+	// to fit it, so an unusually long id can exceed it.
 	listWidth = 100
-	// minClassWidth is the width below which no class name is shortened.
+	// minClassWidth is the width below which no class name is shortened, in a list of full width.
 	minClassWidth = 20
 	columnGap     = 2
 )
+
+func listWidthOf(s stream) int { return min(cmp.Or(s.width, listWidth), listWidth) }
 
 // notHandledExceptions are the cases in which the verdict not-handled is wrong.
 var notHandledExceptions = []string{
@@ -109,7 +111,8 @@ func (p *listPrinter) printElement(e audit.Entry) error {
 func (p *listPrinter) finish(out io.Writer) error {
 	switch {
 	case p.asJSON && len(p.found) == 0:
-		return printLine(out, `{"messages": []}`)
+		_, err := fmt.Fprintln(out, `{"messages": []}`)
+		return err
 	case p.asJSON:
 		p.json.WriteString("\n]}\n")
 		_, err := p.json.WriteTo(out)
@@ -117,19 +120,20 @@ func (p *listPrinter) finish(out io.Writer) error {
 	case len(p.found) == 0:
 		return printLine(out, "No messages to list.")
 	}
+	s := newStream(out)
 	var text bytes.Buffer
 	for _, heading := range slices.Sorted(maps.Keys(p.tables)) {
-		text.WriteString(wrap(heading, listWidth, "") + "\n")
-		writeListTable(&text, p.tables[heading])
+		text.WriteString(wrap(s.clean(heading), listWidthOf(s), "") + "\n")
+		writeListTable(&text, s, p.tables[heading])
 		text.WriteString("\n")
 	}
-	text.WriteString(wrap(p.legend(), listWidth, ""))
+	text.WriteString(wrap(p.legend(s), listWidthOf(s), ""))
 	_, err := text.WriteTo(out)
 	return err
 }
 
 // writeListTable aligns the rows below a header. Class names get the width that the other columns leave.
-func writeListTable(text *bytes.Buffer, messages []listRow) {
+func writeListTable(text *bytes.Buffer, s stream, messages []listRow) {
 	rows := append([]listRow{{"ROW", "AGE", "CLASS", "MESSAGE ID", "VERDICT"}}, messages...)
 	var widths [4]int
 	for _, r := range rows {
@@ -137,20 +141,36 @@ func writeListTable(text *bytes.Buffer, messages []listRow) {
 			widths[i] = max(widths[i], utf8.RuneCountInString(cell))
 		}
 	}
-	classWidth := listWidth
+	classWidth := listWidthOf(s)
 	for _, width := range widths {
 		classWidth -= width + columnGap
 	}
-	classWidth = max(classWidth, minClassWidth)
+	classWidth = max(classWidth, minClassWidth*listWidthOf(s)/listWidth, len("..."))
 
 	table := tabwriter.NewWriter(text, 0, 0, columnGap, ' ', 0) // A write to a buffer cannot fail.
 	for i, r := range rows {
-		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", r.row, r.age, shortenClass(r.class, classWidth), r.id, r.verdict)
+		class := shortenClass(r.class, classWidth)
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", s.clean(r.row), r.age, s.clean(class), s.clean(r.id), paintVerdict(s, r.verdict))
 		if (i+1)%alignedLines == 0 {
 			_ = table.Flush()
 		}
 	}
 	_ = table.Flush()
+}
+
+// paintVerdict colors a verdict by whether the message can be retried. Other labels stay plain.
+func paintVerdict(s stream, label string) string {
+	verdict, _, _ := strings.Cut(label, " ")
+	switch audit.Verdict(verdict) {
+	case audit.NotHandled:
+		return s.Good(label)
+	case audit.Handled:
+		return s.Bad(label)
+	case audit.Unknown, audit.NoID, audit.Unreadable:
+		return s.Caution(label)
+	default:
+		return label
+	}
 }
 
 // shortenClass drops the namespace of a class that is too long, and then the end of its name.
@@ -166,9 +186,12 @@ func shortenClass(class string, width int) string {
 }
 
 // legend explains the verdicts that occur in the list.
-func (p *listPrinter) legend() string {
+func (p *listPrinter) legend(s stream) string {
 	text := "What the verdicts mean:\n"
-	line := func(label, meaning string) { text += fmt.Sprintf("  %-11s  %s\n", label, meaning) }
+	line := func(label, meaning string) {
+		padding := strings.Repeat(" ", max(len(audit.NotHandled)-len(label), 0))
+		text += "  " + paintVerdict(s, label) + padding + "  " + s.clean(meaning) + "\n"
+	}
 	if p.found[audit.Handled] {
 		line(string(audit.Handled), "The inbox has a record of the message: do not retry it.")
 	}

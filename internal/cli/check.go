@@ -174,7 +174,7 @@ func printChecks(out io.Writer, format string, checks []checkReport) error {
 			Inboxes []checkReport `json:"inboxes"`
 		}{allReady, checks})
 	} else {
-		err = printCheckTable(out, checks, terminalWidth(out))
+		err = printCheckTable(newStream(out), checks)
 	}
 	if err != nil {
 		return err
@@ -217,14 +217,14 @@ func (r *checkReport) failure() error {
 	return nil
 }
 
-func printCheckTable(destination io.Writer, checks []checkReport, width int) error {
+func printCheckTable(destination stream, checks []checkReport) error {
 	out := &strings.Builder{}
 	for i, report := range checks {
 		if i > 0 {
 			_, _ = fmt.Fprintln(out)
 		}
 		_, _ = fmt.Fprintln(out, qualified(report.Namespace, report.Name))
-		printConditions(out, &report, width)
+		printConditions(out, &report, destination)
 		_, _ = fmt.Fprintln(out, "Retention:", statusview.Ages(report.Retention))
 		_, _ = fmt.Fprint(out, scanText(report.Scan, true))
 		for _, scan := range report.LastScans {
@@ -240,22 +240,21 @@ func printCheckTable(destination io.Writer, checks []checkReport, width int) err
 			_, _ = fmt.Fprintln(out, display.OneLine(unread))
 		}
 	}
-	_, err := io.WriteString(destination, wrap(out.String(), width, ""))
-	return err
+	return destination.print(out.String())
 }
 
 // printConditions prints a table of the conditions, followed by the warnings.
-func printConditions(out *strings.Builder, report *checkReport, width int) {
-	rows := [][]string{{"CONDITION", "STATUS", "REASON", "MESSAGE"}}
+func printConditions(out *strings.Builder, report *checkReport, destination stream) {
+	rows := [][]string{{"CONDITION", destination.Neutral("STATUS"), "REASON", "MESSAGE"}}
 	for _, c := range report.Conditions {
 		if c.Type == v1alpha1.ConditionRecordsProtected && len(report.Warnings) > 0 {
 			c.Message = "See the warnings below."
 		}
-		rows = append(rows, []string{c.Type, string(c.Status), c.Reason, display.OneLine(c.Message)})
+		rows = append(rows, []string{c.Type, destination.State(&c), c.Reason, display.OneLine(c.Message)})
 	}
-	out.WriteString(formatTable(rows, width))
+	out.WriteString(formatTable(rows, destination.width))
 	for i := range report.Warnings {
-		_, _ = fmt.Fprintln(out, statusview.Warning(&report.Warnings[i], time.Now()))
+		_, _ = fmt.Fprintln(out, statusview.Warning(&report.Warnings[i], time.Now(), destination.Palette))
 	}
 }
 

@@ -78,7 +78,7 @@ func (d *drillFlags) run(command *cobra.Command) error {
 	if err != nil { // The table already shows the message.
 		err = fmt.Errorf("the drill ended: %s (%s)", report.Result, report.Reason)
 	}
-	return errors.Join(printDrill(command.OutOrStdout(), report, terminalWidth(command.OutOrStdout())), err)
+	return errors.Join(printDrill(command.OutOrStdout(), report), err)
 }
 
 // drillTable tests the inbox's contract on the table, through the inbox and handler connections.
@@ -112,21 +112,25 @@ func drillError(report drill.Report) error {
 	}
 }
 
-func printDrill(out io.Writer, report drill.Report, width int) error {
+func printDrill(out io.Writer, report drill.Report) error {
+	s := newStream(out)
 	rows := [][]string{{"CONNECTION", "CHECK", "RESULT", "EXPECTED", "HAPPENED"}}
 	for _, check := range report.Checks {
-		result := "passed"
+		result := s.Good("passed")
 		if !check.Passed {
-			result = check.Reason
+			result = s.Bad(check.Reason)
 		}
 		rows = append(rows, []string{check.Connection, check.Name, result, check.Expected, display.OneLine(check.Happened)})
 	}
-	text := report.Result
+	text := s.Bad(report.Result)
+	if report.Result == drill.ResultProven {
+		text = s.Good(report.Result)
+	}
 	if len(report.Checks) > 0 {
-		text = formatTable(rows, width) + "\n" + text
+		text = formatTable(rows, s.width) + "\n" + text
 	}
 	if report.Result != drill.ResultProven && report.Reason != "" {
 		text += " (" + report.Reason + ")"
 	}
-	return printLine(out, "%s", wrap(text+". "+display.OneLine(report.Message), width, ""))
+	return s.print(text + ". " + display.OneLine(report.Message) + "\n")
 }

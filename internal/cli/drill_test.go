@@ -14,7 +14,7 @@ func TestPrintDrill_RemovesTerminalEscapes(t *testing.T) {
 	var out strings.Builder
 	must.Succeed(t, printDrill(&out, drill.Report{
 		Result: drill.ResultBroken, Message: happened, Checks: []drill.Check{{Happened: happened}},
-	}, 0))
+	}))
 	must.Equal(t, strings.Count(out.String(), "audit"), 2, "mentions of the trigger")
 	must.Equal(t, strings.Contains(out.String(), "\x1b"), false, "the output has an escape")
 }

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"os"
 	"os/signal"
@@ -54,8 +53,9 @@ func (i Invocation) Run(ctx context.Context, others ...*cobra.Command) int {
 	root.SetErr(i.Stderr)
 	err := root.ExecuteContext(context.WithValue(ctx, envKey{}, i.Env))
 	if err != nil {
-		message := "inbox: " + withoutCredentials(err.Error(), i.Arguments)
-		_, _ = fmt.Fprintln(i.Stderr, wrap(message, terminalWidth(i.Stderr), ""))
+		stderr := newStream(i.Stderr)
+		message := withoutCredentials(err.Error(), i.Arguments)
+		_ = stderr.print(stderr.Bad("inbox:") + " " + stderr.clean(message) + "\n")
 	}
 	return runner.ExitCode(err)
 }

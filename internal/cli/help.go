@@ -14,7 +14,7 @@ const helpWidth = 80
 // printHelp replaces cobra's help, which does not wrap and needs more than one screen for the commands.
 func printHelp(command *cobra.Command, _ []string) {
 	out := command.OutOrStdout()
-	width := min(cmp.Or(terminalWidth(out), helpWidth), helpWidth)
+	width := min(cmp.Or(newStream(out).width, helpWidth), helpWidth)
 	_, _ = fmt.Fprintln(out, helpText(command, width)) // A help function cannot fail.
 }
 

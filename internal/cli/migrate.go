@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"time"
 
@@ -84,7 +83,9 @@ func (m *migrateFlags) run(command *cobra.Command) error {
 
 // runMigration applies the migration that config describes and prints the result.
 func runMigration(ctx context.Context, command *cobra.Command, config runconfig.Config, format string) error {
-	announce := func(step dbschema.Step) { command.PrintErrf("Starting to %s.\n", display.OneLine(step.Description)) }
+	announce := func(step dbschema.Step) {
+		printNote(command.ErrOrStderr(), "Starting to %s.", display.OneLine(step.Description))
+	}
 	verdict, err := runner.Migrate(ctx, config, environment(command), announce)
 	if err != nil {
 		return err
@@ -96,22 +97,28 @@ func runMigration(ctx context.Context, command *cobra.Command, config runconfig.
 func printScript(command *cobra.Command, report runner.SchemaReport) error {
 	script := strings.Join(report.PendingSQL, "\n")
 	report.PendingSQL = nil
-	command.PrintErrln(schemaText(report))
+	command.PrintErrln(schemaText(newStream(command.ErrOrStderr()), report))
 	if script == "" {
 		return report.Err()
 	}
-	return printLine(command.OutOrStdout(), "%s", script)
+	_, err := fmt.Fprintln(command.OutOrStdout(), script)
+	return err
 }
 
-func schemaText(r runner.SchemaReport) string {
-	lines := slices.Concat(r.Findings, r.PendingSQL)
+// schemaText wraps the findings, but not the SQL.
+func schemaText(s stream, r runner.SchemaReport) string {
+	var lines []string
+	for _, finding := range r.Findings {
+		lines = append(lines, s.wrap(s.clean(finding)))
+	}
+	lines = append(lines, r.PendingSQL...)
 	if r.AppliedPlan != "" {
 		lines = append(lines, "Applied plan "+r.AppliedPlan)
 	}
 	if r.PendingPlan != "" {
 		lines = append(lines, "Pending plan "+r.PendingPlan)
 	} else if r.Ready {
-		lines = append(lines, "The table is up to date.")
+		lines = append(lines, s.Good("The table is up to date."))
 	}
 	return strings.Join(lines, "\n")
 }
@@ -122,7 +129,7 @@ func printSchema(out io.Writer, format string, verdict dbschema.Verdict, applied
 	if format == outputJSON {
 		err = printJSON(out, report)
 	} else {
-		err = printLine(out, "%s", schemaText(report))
+		_, err = fmt.Fprintln(out, schemaText(newStream(out), report))
 	}
 	return cmp.Or(err, report.Err())
 }

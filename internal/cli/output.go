@@ -101,10 +101,3 @@ func (o *output) printValue(out io.Writer, value any) error {
 	}
 	return nil
 }
-
-func printLine(out io.Writer, format string, arguments ...any) error {
-	if _, err := fmt.Fprintf(out, format+"\n", arguments...); err != nil {
-		return fmt.Errorf("printing the result: %w", err)
-	}
-	return nil
-}

@@ -83,30 +83,38 @@ func (p *pruneFlags) run(command *cobra.Command) error {
 		report = withScanOutcome(report)
 		return errors.Join(runner.Publish(command.OutOrStdout(), "", report), err)
 	}
-	outcome := fmt.Sprintf("%s (%s)", report.Result, report.Reason) // report.Message is printed as part of err.
-	if report.Result == pruner.ResultDone {
-		outcome = "Done: "
-		if scanError(scan) != nil {
-			outcome = "Incomplete: "
-		} else if lateError(report.Scan) != nil {
-			outcome = "Overdue: "
-		}
-		outcome += strings.TrimSuffix(report.Message, ".")
+	out := newStream(command.OutOrStdout())
+	return errors.Join(out.print(scanText(scan, report.DryRun)+outcomeText(out, report)+".\n"), err)
+}
+
+// outcomeText summarizes a run. It omits the message of an unfinished run, which is part of the error.
+func outcomeText(out stream, report pruner.Report) string {
+	message := out.clean(strings.TrimSuffix(report.Message, "."))
+	switch {
+	case report.Result != pruner.ResultDone:
+		return fmt.Sprintf("%s (%s)", out.Bad(string(report.Result)), report.Reason)
+	case scanError(runner.ScanResult(report.Scan)) != nil:
+		return out.Bad("Incomplete:") + " " + message
+	case lateError(report.Scan) != nil:
+		return out.Bad("Overdue:") + " " + message
+	default:
+		return out.Good("Done:") + " " + message
 	}
-	return errors.Join(printLine(command.OutOrStdout(), "%s%s.", scanText(scan, report.DryRun), outcome), err)
 }
 
 func (p *pruneFlags) prune(command *cobra.Command, inbox *v1alpha1.MessagingInbox) (pruner.Report, error) {
 	env := environment(command)
 	plan := standalone.PlanPruning(command.Context(), inbox, env, p.dryRun)
 	for _, warning := range plan.Warnings {
-		command.PrintErrln("Warning:", warning)
+		printWarning(command.ErrOrStderr(), "%s", warning)
 	}
 	if plan.Locks != "" && plan.Run != nil {
-		command.PrintErrln("Warning:", plan.Locks, "The run waits for up to", display.Duration(plan.Run.Prune.MaxDuration.Duration)+".")
+		printWarning(command.ErrOrStderr(), "%s The run waits for up to %s.",
+			plan.Locks, display.Duration(plan.Run.Prune.MaxDuration.Duration))
 	}
 	if err := plan.PublishLease(command.Context(), env); err != nil {
-		command.PrintErrln("Warning: The lease cannot be written, so another MessagingInbox of the table may delete required records:",
+		printWarning(command.ErrOrStderr(),
+			"The lease cannot be written, so another MessagingInbox of the table may delete required records: %s",
 			postgres.Classify(err).Message)
 	}
 	ctx, stop := untilSignal(command.Context())

@@ -63,10 +63,7 @@ func (s *statusCommand) run(command *cobra.Command, arguments []string) error {
 		return err
 	}
 	if len(list.Items) == 0 && s.output.humanReadable() {
-		if _, err = fmt.Fprintln(command.ErrOrStderr(), noneFound(connected, s.allNamespaces)); err != nil {
-			return fmt.Errorf("printing the result: %w", err)
-		}
-		return nil
+		return printLine(command.ErrOrStderr(), "%s", noneFound(connected, s.allNamespaces))
 	}
 	return s.list(command, list)
 }
@@ -90,8 +87,8 @@ func (s *statusCommand) printOne(command *cobra.Command, inbox *v1alpha1.Messagi
 	if !s.output.humanReadable() {
 		return s.output.print(command.OutOrStdout(), inbox)
 	}
-	options := statusview.Options{Now: time.Now(), Wide: s.output.format == outputWide}
-	return statusview.Show(command.OutOrStdout(), inbox, options)
+	out := newStream(command.OutOrStdout())
+	return out.print(statusview.Show(inbox, s.viewOptions(out)))
 }
 
 // list prints the resources, or the full status if the namespace has only one.
@@ -102,6 +99,10 @@ func (s *statusCommand) list(command *cobra.Command, list *v1alpha1.MessagingInb
 	case len(list.Items) == 1 && !s.allNamespaces:
 		return s.printOne(command, &list.Items[0])
 	}
-	options := statusview.Options{Now: time.Now(), Wide: s.output.format == outputWide}
-	return statusview.List(command.OutOrStdout(), list.Items, options)
+	out := newStream(command.OutOrStdout())
+	return out.print(statusview.List(list.Items, s.viewOptions(out)))
+}
+
+func (s *statusCommand) viewOptions(out stream) statusview.Options {
+	return statusview.Options{Now: time.Now(), Wide: s.output.format == outputWide, Palette: out.Palette}
 }

@@ -82,7 +82,7 @@ means that there is no manifest to apply.` + symfonyInputHelp,
 				return err
 			}
 			if result.Unsupported == nil {
-				command.PrintErr(result.Messages())
+				_ = printFindings(command.ErrOrStderr(), result.Messages()) // The manifest matters more.
 				err = printImportFindings(command, config)
 			}
 			_, writeErr := command.OutOrStdout().Write(content)
@@ -102,7 +102,7 @@ means that there is no manifest to apply.` + symfonyInputHelp,
 func printImportFindings(command *cobra.Command, config *messenger.Configuration) error {
 	report, err := lint.Run(config, nil, nil)
 	if report = report.ForImport(); len(report.Findings) > 0 {
-		command.PrintErrf("\nFindings of inbox lint:\n%s", report)
+		_ = printFindings(command.ErrOrStderr(), "\nFindings of inbox lint:\n"+report.String())
 	}
 	return err
 }
@@ -136,7 +136,7 @@ annotation ` + importer.KeepAnnotation + `, separated by commas.` + symfonyInput
 			}
 			// This is no finding, because --strict must pass if production uses the same values.
 			if warning := config.AssumedWarning(); warning != "" && len(flags.manifests) > 0 {
-				command.PrintErrln(warning)
+				printNote(command.ErrOrStderr(), "%s", warning)
 			}
 			return printLintReport(command.OutOrStdout(), report, format, strict)
 		},
@@ -163,7 +163,7 @@ func printLintReport(out io.Writer, report lint.Report, format string, strict bo
 	var err error
 	switch format {
 	case outputText:
-		_, err = fmt.Fprint(out, report)
+		err = printFindings(out, report.String())
 	case outputJSON:
 		err = printJSON(out, report)
 	default:

@@ -215,9 +215,14 @@ func boundedSeconds(d time.Duration, bounded bool) *float64 {
 func printWindowTable(
 	out io.Writer, inbox *v1alpha1.MessagingInbox, requirement redelivery.Requirement, safe metav1.Condition,
 ) error {
+	s := newStream(out)
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	_, _ = fmt.Fprintf(table, "%s\n\n", qualified(inbox.Namespace, inbox.Name))
-	_, _ = fmt.Fprintln(table, "TRANSPORT\tTERM\tVALUE\tORIGIN")
+	if s.width == 0 {
+		_, _ = fmt.Fprintln(table, "TRANSPORT\tTERM\tVALUE\tORIGIN")
+	} else {
+		_, _ = fmt.Fprintln(table, "TRANSPORT AND TERM\tVALUE\tORIGIN")
+	}
 	for _, window := range requirement.Windows {
 		if !window.Counts() {
 			continue // Outboxes and failure transports appear as terms of other windows.
@@ -226,24 +231,29 @@ func printWindowTable(
 		if window.Redispatches {
 			name += " (redispatch)"
 		}
+		first, next, sum := name+"\t", "\t", "\tsum"
+		if s.width > 0 { // Four columns do not fit a terminal, so the name gets its own row.
+			first, next, sum = name+"\t\t\n  ", "  ", ""
+		}
+		prefix := first
 		for _, term := range window.Terms {
-			_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", name, term, display.Duration(term.Value), term.Origin)
-			name = ""
+			_, _ = fmt.Fprintf(table, "%s%s\t%s\t%s\n", prefix, term, display.Duration(term.Value), term.Origin)
+			prefix = next
 		}
 		for _, field := range window.Undeclared {
-			_, _ = fmt.Fprintf(table, "%s\t%s\tunbounded\tundeclared\n", name, field)
-			name = ""
+			_, _ = fmt.Fprintf(table, "%s%s\tunbounded\tundeclared\n", prefix, field)
+			prefix = next
 		}
-		_, _ = fmt.Fprintf(table, "%s\twindow\t%s\tsum\n", name, windowText(window.Duration, window.Bounded))
+		_, _ = fmt.Fprintf(table, "%swindow\t%s%s\n", prefix, windowText(window.Duration, window.Bounded), sum)
 	}
 	withMargin, bounded := requirement.WithMargin(int64(inbox.Spec.Retention.MarginPercent))
-	_, _ = fmt.Fprintf(table, "\nLongest window: %s, with a %d%% margin: %s\n",
-		windowText(requirement.Required, requirement.Bounded), inbox.Spec.Retention.MarginPercent, windowText(withMargin, bounded))
-	_, _ = fmt.Fprintf(table, "RetentionSafe: %s (%s). %s\n", safe.Status, safe.Reason, safe.Message)
 	if err := table.Flush(); err != nil {
 		return fmt.Errorf("printing the windows: %w", err)
 	}
-	return nil
+	summary := fmt.Sprintf("\nLongest window: %s, with a %d%% margin: %s\n",
+		windowText(requirement.Required, requirement.Bounded), inbox.Spec.Retention.MarginPercent, windowText(withMargin, bounded))
+	summary += fmt.Sprintf("RetentionSafe: %s (%s). %s\n", s.State(&safe), safe.Reason, s.clean(safe.Message))
+	return s.print(summary)
 }
 
 func windowText(d time.Duration, bounded bool) string {

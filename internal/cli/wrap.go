@@ -2,27 +2,30 @@ package cli
 
 import (
 	"fmt"
-	"io"
-	"os"
 	"regexp"
 	"strings"
 	"text/tabwriter"
-
-	"golang.org/x/term"
 )
 
-// terminalWidth returns 0 unless out is a terminal. Files and pipes keep one line per fact, for grep.
-func terminalWidth(out io.Writer) int {
-	if file, isFile := out.(*os.File); isFile {
-		if width, _, err := term.GetSize(int(file.Fd())); err == nil { // #nosec G115 -- descriptors are small
-			return width
+// margin matches a line's indentation and, in a list with two columns, the first column. Such a list is
+// indented, or has labels that end with a colon.
+var margin = regexp.MustCompile(`^( +(\S+( \S+){0,2}  +)?|[A-Z][a-z]+( [a-z]+)?:  +)?`)
+
+// colorCode matches an escape sequence that sets a color.
+var colorCode = regexp.MustCompile(`\x1b\[\d+m`)
+
+// visibleLength is the length of text without its colors.
+func visibleLength(text string) int { return len(colorCode.ReplaceAllString(text, "")) }
+
+// offset returns the index of the byte that a terminal shows in the given column.
+func offset(line string, column int) int {
+	for _, code := range colorCode.FindAllStringIndex(line, -1) {
+		if code[0] < column {
+			column += code[1] - code[0]
 		}
 	}
-	return 0
+	return column
 }
-
-// margin matches a line's indentation and, in an indented list with two columns, the first column.
-var margin = regexp.MustCompile(`^( +(\S+( \S+){0,2}  +)?)?`)
 
 // wrap breaks lines between words, and ends each broken line with suffix. A width of 0 changes nothing.
 func wrap(text string, width int, suffix string) string {
@@ -31,14 +34,15 @@ func wrap(text string, width int, suffix string) string {
 	}
 	var lines []string
 	for line := range strings.SplitSeq(text, "\n") {
-		indent := len(margin.FindString(line))
+		indent := visibleLength(margin.FindString(line))
 		if indent > width/2 { // The second column would be too narrow for its words.
 			line, indent = unalign(line, indent)
 		}
-		for len(line) > width {
-			end := strings.LastIndexByte(line[:max(width-len(suffix)+1, 0)], ' ')
-			if end <= indent { // The word is longer than the line, so break after it.
-				if end = indent + strings.IndexByte(line[indent:], ' '); end <= indent {
+		for visibleLength(line) > width {
+			start := offset(line, indent)
+			end := strings.LastIndexByte(line[:offset(line, max(width-len(suffix)+1, 0))], ' ')
+			if end <= start { // The word is longer than the line, so break after it.
+				if end = start + strings.IndexByte(line[start:], ' '); end <= start {
 					break
 				}
 			}
@@ -54,8 +58,9 @@ func wrap(text string, width int, suffix string) string {
 // indentation of its continuation lines.
 func unalign(line string, column int) (unaligned string, indent int) {
 	const hangingIndent = 8
-	first := strings.TrimRight(line[:column], " ")
-	return first + "  " + line[column:], min(column, hangingIndent)
+	second := offset(line, column)
+	first := strings.TrimRight(line[:second], " ")
+	return first + "  " + line[second:], min(column, hangingIndent)
 }
 
 // unwrap joins the lines of each paragraph, and of each entry in a list with two columns.

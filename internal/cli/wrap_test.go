@@ -1,11 +1,14 @@
 package cli
 
 import (
+	"io"
 	"strings"
 	"testing"
 
+	"github.com/messaginginbox/operator/internal/inbox/audit"
 	"github.com/messaginginbox/operator/internal/inbox/drill"
 	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/terminal"
 )
 
 func mustFit(t *testing.T, text string) {
@@ -33,10 +36,18 @@ func TestWrap_UnalignsWideColumn(t *testing.T) {
 }
 
 func TestReports_FitEightyColumns(t *testing.T) {
-	var out strings.Builder
-	must.Succeed(t, printCheckTable(&out, checkAll(t.Context(), must.Get(readManifests([]string{shopSample})).Or(t), nil), 80))
+	t.Setenv("NO_COLOR", "1")
+	inboxes := must.Get(readManifests([]string{shopSample})).Or(t)
+	checks := checkAll(t.Context(), inboxes, nil)
 	long := strings.Repeat("word ", 30)
-	must.Succeed(t, printDrill(&out, drill.Report{Message: long, Checks: []drill.Check{{Expected: long, Happened: long}}}, 80))
-	must.Contain(t, out.String(), "Succeeded\n  spec.retention.applicationPeriod is 168h", "\n  expected: word", "\n  happened: word")
-	mustFit(t, out.String())
+	out := terminal.Output(t, func(screen io.Writer) {
+		must.Succeed(t, printCheckTable(newStream(screen), checks))
+		must.Succeed(t, printDrill(screen, drill.Report{Message: long, Checks: []drill.Check{{Expected: long, Happened: long}}}))
+		must.Succeed(t, printAudit(screen, audit.Report{AtRisk: true, WithRecord: 1}, long))
+		must.Succeed(t, printWindows(screen, outputText, inboxes))
+		must.Succeed(t, printFindings(screen, "note: "+long+"\n"))
+	})
+	must.Contain(t, out, "Succeeded\n  spec.retention.applicationPeriod is 168h", "\n  expected: word", "\n  happened: word")
+	must.Contain(t, out, "TRANSPORT AND TERM", "\n  handler time, twice    ")
+	mustFit(t, out)
 }

@@ -19,5 +19,5 @@ func TestShow_MatchesPluginGuide(t *testing.T) {
 
 	inbox := &v1alpha1.MessagingInbox{}
 	must.Succeed(t, yaml.UnmarshalStrict(must.Get(os.ReadFile("testdata/guide.yaml")).Or(t), inbox))
-	must.Contain(t, show(t, inbox, Options{Now: now}), strings.Split(documented, "...\n")...)
+	must.Contain(t, Show(inbox, Options{Now: now}), strings.Split(documented, "...\n")...)
 }

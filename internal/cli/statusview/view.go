@@ -1,10 +1,8 @@
-// Package statusview renders the status of MessagingInbox resources as plain text.
+// Package statusview renders the status of MessagingInbox resources as text.
 package statusview
 
 import (
-	"cmp"
 	"fmt"
-	"io"
 	"slices"
 	"strconv"
 	"strings"
@@ -26,6 +24,7 @@ type Options struct {
 	Now time.Time
 	// Wide also shows the messages of conditions that need no attention.
 	Wide bool
+	Palette
 }
 
 // view collects rows and aligns their columns. An empty row starts a new table.
@@ -38,25 +37,32 @@ func (v *view) row(cells ...string) {
 	for i := range cells {
 		cells[i] = display.OneLine(cells[i]) // text from a server must not control the terminal
 	}
+	v.coloredRow(cells...)
+}
+
+// coloredRow is row for cells that have passed the palette or display.OneLine.
+func (v *view) coloredRow(cells ...string) {
 	v.text.WriteString(strings.TrimRight(strings.Join(cells, "\t"), "\t") + "\n")
 }
 
-func (v *view) write(out io.Writer) error {
-	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	_, err := io.WriteString(table, v.text.String())
-	return cmp.Or(err, table.Flush())
+func (v *view) aligned() string {
+	var out strings.Builder
+	table := tabwriter.NewWriter(&out, 0, 0, 2, ' ', 0)
+	_, _ = fmt.Fprint(table, v.text.String()) // A write to a builder cannot fail.
+	_ = table.Flush()
+	return out.String()
 }
 
-// List writes one line for each resource. The line includes the lease id, so that a reader can find
+// List returns one line for each resource. The line includes the lease id, so that a reader can find
 // the owner of a lease that another resource reports.
-func List(out io.Writer, inboxes []v1alpha1.MessagingInbox, options Options) error {
+func List(inboxes []v1alpha1.MessagingInbox, options Options) string {
 	v := &view{Options: options}
 	v.row("NAMESPACE", "NAME", "LEASE", "STATUS")
 	for i := range inboxes {
 		inbox := &inboxes[i]
-		v.row(inbox.Namespace, inbox.Name, leaseID(inbox), v.readiness(inbox, listedConcerns(inbox)))
+		v.coloredRow(inbox.Namespace, inbox.Name, display.OneLine(leaseID(inbox)), v.readiness(inbox, listedConcerns(inbox)))
 	}
-	return v.write(out)
+	return v.aligned()
 }
 
 // listedConcerns omits the gaps in coverage that the spec declares, as kubectl get does. They are permanent,
@@ -85,12 +91,12 @@ func leaseID(inbox *v1alpha1.MessagingInbox) string {
 	return retention.Lease
 }
 
-// Show writes the status of one resource.
-func Show(out io.Writer, inbox *v1alpha1.MessagingInbox, options Options) error {
+// Show returns the status of one resource.
+func Show(inbox *v1alpha1.MessagingInbox, options Options) string {
 	v := &view{Options: options}
 	status := &inbox.Status
 	v.row("Name:", inbox.Namespace+"/"+inbox.Name)
-	v.row("Status:", v.readiness(inbox, headlineConcerns(inbox)))
+	v.coloredRow("Status:", v.readiness(inbox, headlineConcerns(inbox)))
 	v.retention(status.Retention)
 	if t := status.Table; t != nil {
 		v.row("Table:", estimatedRows(t.Rows)+", "+size(t.Bytes)+v.clause("oldest record", t.OldestRecord))
@@ -108,7 +114,7 @@ func Show(out io.Writer, inbox *v1alpha1.MessagingInbox, options Options) error 
 		v.transports(status.Transports)
 		v.conditions(status.Conditions, status.Warnings)
 	}
-	return v.write(out)
+	return v.aligned()
 }
 
 // runMessage writes the message of the last run while deletion is delayed, because only the run knows the cause.
@@ -131,25 +137,25 @@ func (v *view) readiness(inbox *v1alpha1.MessagingInbox, concerns []metav1.Condi
 	due, missed := missedReconcile(inbox, v.Now)
 	switch {
 	case ready == nil:
-		return "Not reconciled. Check that an operator watches this namespace."
+		return v.Caution("Not reconciled. Check that an operator watches this namespace.")
 	case inbox.Status.ObservedGeneration != inbox.Generation:
-		return "Out of date: the spec has changed. If this persists, check that the operator is running."
+		return v.Caution("Out of date: the spec has changed. If this persists, check that the operator is running.")
 	case missed:
-		return "Out of date: an update was due " + v.when(due) + ". Check that the operator is running."
+		return v.Caution("Out of date: an update was due " + v.when(due) + ". Check that the operator is running.")
 	case ready.Status != metav1.ConditionTrue:
-		return "Not ready (" + ready.Reason + ")"
+		return v.Bad("Not ready (" + ready.Reason + ")")
 	case len(inbox.Status.Warnings) > 0 && inbox.Status.Warnings[0].Critical:
-		return "Ready, with a critical warning (" + inbox.Status.Warnings[0].Reason + ")"
+		return v.Bad("Ready, with a critical warning (" + inbox.Status.Warnings[0].Reason + ")")
 	case inbox.Spec.Suspend:
-		return "Ready, suspended"
+		return v.Caution("Ready, suspended")
 	case len(concerns) > 0 && concerns[0].Status == metav1.ConditionFalse:
-		return "Ready, with a warning (" + concerns[0].Reason + ")"
+		return v.Caution("Ready, with a warning (" + concerns[0].Reason + ")")
 	case inbox.Spec.Pruning.Suspend:
-		return "Ready, pruning suspended"
+		return v.Caution("Ready, pruning suspended")
 	case policy.NothingRecorded(&inbox.Status):
-		return "Ready, but Symfony has recorded nothing yet"
+		return v.Caution("Ready, but Symfony has recorded nothing yet")
 	default:
-		return "Ready"
+		return v.Good("Ready")
 	}
 }
 
@@ -208,9 +214,9 @@ func (v *view) transports(transports []v1alpha1.TransportStatus) {
 // conditions writes a table of the checks, followed by the messages that need attention and the warnings.
 func (v *view) conditions(all []metav1.Condition, warnings []v1alpha1.Warning) {
 	v.row()
-	v.row("CONDITION", "STATUS", "REASON")
+	v.coloredRow("CONDITION", v.Neutral("STATUS"), "REASON")
 	for _, c := range all {
-		v.row(c.Type, string(c.Status), c.Reason)
+		v.coloredRow(display.OneLine(c.Type), v.State(&c), display.OneLine(c.Reason))
 	}
 	if !v.Wide {
 		all = policy.Concerns(all)
@@ -223,15 +229,17 @@ func (v *view) conditions(all []metav1.Condition, warnings []v1alpha1.Warning) {
 	}
 	for i := range warnings {
 		v.row()
-		v.row(Warning(&warnings[i], v.Now))
+		v.coloredRow(Warning(&warnings[i], v.Now, v.Palette))
 	}
 }
 
 // Warning formats a warning as one line.
-func Warning(w *v1alpha1.Warning, now time.Time) string {
+func Warning(w *v1alpha1.Warning, now time.Time, palette Palette) string {
 	traits := "not critical"
+	paint := palette.Caution
 	if w.Critical {
 		traits = "critical"
+		paint = palette.Bad
 	}
 	if w.HoldsDeletion {
 		traits += ", holds deletion"
@@ -239,7 +247,7 @@ func Warning(w *v1alpha1.Warning, now time.Time) string {
 	if w.Until != nil {
 		traits += fmt.Sprintf(", ends %s at %s", (&view{Options: Options{Now: now}}).when(w.Until), w.Until.UTC().Format(time.RFC3339))
 	}
-	return display.OneLine(fmt.Sprintf("Warning %s (%s): %s", w.Reason, traits, w.Message))
+	return fmt.Sprintf("%s (%s): %s", paint("Warning "+w.Reason), traits, display.OneLine(w.Message))
 }
 
 // runOutcome summarizes a pruning run.

@@ -1,7 +1,6 @@
 package statusview
 
 import (
-	"bytes"
 	"flag"
 	"os"
 	"path/filepath"
@@ -43,15 +42,8 @@ func compare(t *testing.T, name, got string) {
 	}
 }
 
-func show(t *testing.T, inbox *v1alpha1.MessagingInbox, o Options) string {
-	t.Helper()
-	var out bytes.Buffer
-	must.Succeed(t, Show(&out, inbox, o))
-	return out.String()
-}
-
 func TestShow_MatchesGoldenFile(t *testing.T) {
-	compare(t, "ready", show(t, read(t), Options{Now: now}))
+	compare(t, "ready", Show(read(t), Options{Now: now}))
 }
 
 func TestShow_PrintsEachWarningOnce(t *testing.T) {
@@ -64,11 +56,11 @@ func TestShow_PrintsEachWarningOnce(t *testing.T) {
 		{Reason: v1alpha1.ReasonBacklog, Message: "A message waits.", HoldsDeletion: true},
 	}
 	inbox.Status.Conditions = append(inbox.Status.Conditions, policy.RecordsProtected(inbox.Status.Warnings))
-	compare(t, "warnings", show(t, inbox, Options{Now: now}))
+	compare(t, "warnings", Show(inbox, Options{Now: now}))
 }
 
 func TestShow_WideAddsHealthyMessages(t *testing.T) {
-	must.Contain(t, show(t, read(t), Options{Now: now, Wide: true}), "RetentionSafe: The retention is sufficient.")
+	must.Contain(t, Show(read(t), Options{Now: now, Wide: true}), "RetentionSafe: The retention is sufficient.")
 }
 
 func TestShowAndList_ReportReadiness(t *testing.T) {
@@ -91,10 +83,9 @@ func TestShowAndList_ReportReadiness(t *testing.T) {
 		edited := read(t)
 		edited.Status.Conditions = edited.Status.Conditions[:2] // without the warning
 		edit(edited)
-		must.Contain(t, show(t, edited, Options{Now: now}), want)
-		var list bytes.Buffer
-		must.Succeed(t, List(&list, []inbox{*edited}, Options{Now: now}))
-		must.Contain(t, list.String(), "shop", "orders", want)
+		must.Contain(t, Show(edited, Options{Now: now}), want)
+		list := List([]inbox{*edited}, Options{Now: now})
+		must.Contain(t, list, "shop", "orders", want)
 	}
 }
 
@@ -103,9 +94,8 @@ func TestList_ShowsOwnLeaseOfEachResource(t *testing.T) {
 	owner.Status.Retention.Lease = "0a1b2c3d4e"
 	unreconciled.Name = "new"
 	unreconciled.Status = v1alpha1.MessagingInboxStatus{}
-	var list bytes.Buffer
-	must.Succeed(t, List(&list, []v1alpha1.MessagingInbox{*owner, *unreconciled}, Options{Now: now}))
-	must.Contain(t, list.String(),
+	list := List([]v1alpha1.MessagingInbox{*owner, *unreconciled}, Options{Now: now})
+	must.Contain(t, list,
 		"NAMESPACE  NAME    LEASE       STATUS\n",
 		"shop       orders  0a1b2c3d4e  Ready",
 		"shop       new     -           Not reconciled")
@@ -118,9 +108,7 @@ func TestList_OmitsDeclaredGaps(t *testing.T) {
 		Type: v1alpha1.ConditionCoverageComplete, Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonUncoveredRecords,
 	})
 	list := func() string {
-		var out bytes.Buffer
-		must.Succeed(t, List(&out, []v1alpha1.MessagingInbox{*inbox}, Options{Now: now}))
-		return out.String()
+		return List([]v1alpha1.MessagingInbox{*inbox}, Options{Now: now})
 	}
 	must.Contain(t, list(), "warning (UncoveredRecords)")
 
@@ -129,7 +117,7 @@ func TestList_OmitsDeclaredGaps(t *testing.T) {
 
 	meta.RemoveStatusCondition(&inbox.Status.Conditions, v1alpha1.ConditionTransportsObserved)
 	must.Contain(t, list(), "  Ready\n")
-	must.Contain(t, show(t, inbox, Options{Now: now}), "warning (UncoveredRecords)")
+	must.Contain(t, Show(inbox, Options{Now: now}), "warning (UncoveredRecords)")
 }
 
 func TestShow_PutsFaultBeforeDeclaredGap(t *testing.T) {
@@ -137,34 +125,34 @@ func TestShow_PutsFaultBeforeDeclaredGap(t *testing.T) {
 	meta.SetStatusCondition(&inbox.Status.Conditions, metav1.Condition{
 		Type: v1alpha1.ConditionCoverageComplete, Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonUnprotectedTransports,
 	})
-	must.Contain(t, show(t, inbox, Options{Now: now}), "Ready, with a warning (ProbeFailed)")
+	must.Contain(t, Show(inbox, Options{Now: now}), "Ready, with a warning (ProbeFailed)")
 }
 
 func TestShow_PrintsRunMessageWhileDeletionIsDelayed(t *testing.T) {
 	const message = "The scanned queues have changed, which restarts the hold."
 	inbox := read(t)
 	inbox.Status.Pruning.LastRun.Message = message
-	must.Contain(t, show(t, inbox, Options{Now: now}), "Last run:     "+message)
+	must.Contain(t, Show(inbox, Options{Now: now}), "Last run:     "+message)
 
 	inbox.Status.Renewal.HoldUntil.Time = now.Add(-time.Second)
-	must.Equal(t, strings.Contains(show(t, inbox, Options{Now: now}), message), false, "the message outlasts the hold")
-	must.Contain(t, show(t, inbox, Options{Now: now, Wide: true}), message)
+	must.Equal(t, strings.Contains(Show(inbox, Options{Now: now}), message), false, "the message outlasts the hold")
+	must.Contain(t, Show(inbox, Options{Now: now, Wide: true}), message)
 
 	inbox.Status.WorkingState = `{"version":2,"behindSince":"2026-11-22T12:00:00Z"}`
-	must.Contain(t, show(t, inbox, Options{Now: now}), message)
+	must.Contain(t, Show(inbox, Options{Now: now}), message)
 }
 
 func TestShow_OmitsEndedHold(t *testing.T) {
 	inbox := read(t)
 	inbox.Status.Renewal.HoldUntil.Time = now.Add(-time.Second)
-	must.Contain(t, show(t, inbox, Options{Now: now}), "scan 15m ago, deadline")
+	must.Contain(t, Show(inbox, Options{Now: now}), "scan 15m ago, deadline")
 }
 
 func TestShow_RemovesControlCharacters(t *testing.T) {
 	inbox := read(t)
 	inbox.Status.Conditions[0].Message = "an\x1b[2Jerror\r\nof \u009b31m the database \u202e"
 	inbox.Status.Transports[0].Name = "orders\x1b[31m"
-	if text := show(t, inbox, Options{Now: now, Wide: true}); strings.ContainsAny(text, "\x1b\r\u009b\u202e") {
+	if text := Show(inbox, Options{Now: now, Wide: true}); strings.ContainsAny(text, "\x1b\r\u009b\u202e") {
 		t.Errorf("a control character is left in %q", text)
 	}
 }

@@ -1,0 +1,85 @@
+package cli
+
+import (
+	"io"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/messaginginbox/operator/internal/inbox/audit"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/terminal"
+)
+
+func TestStream_ColorsOnlyItsOwnTerminal(t *testing.T) {
+	terminal.AllowColors(t)
+	var piped strings.Builder
+	stderr := terminal.Output(t, func(screen io.Writer) {
+		arguments := []string{"inbox", "check", "-f", "missing.yaml"}
+		Invocation{Arguments: arguments, Stdout: &piped, Stderr: screen}.Run(t.Context())
+	})
+	must.Contain(t, stderr, "\x1b[31minbox:\x1b[0m ")
+
+	stdout := terminal.Output(t, func(screen io.Writer) {
+		Invocation{Arguments: []string{"inbox", "unknown"}, Stdout: screen, Stderr: &piped}.Run(t.Context())
+	})
+	must.Equal(t, stdout, "")
+	must.Equal(t, strings.HasPrefix(piped.String(), "inbox: "), true, "the piped error is plain")
+}
+
+func TestStream_HonorsVariables(t *testing.T) {
+	for name, value := range map[string]string{"NO_COLOR": "1", "TERM": "dumb"} {
+		terminal.AllowColors(t)
+		t.Setenv(name, value)
+		must.Equal(t, terminal.Output(t, func(screen io.Writer) { printWarning(screen, "late") }), "Warning: late\n", name)
+	}
+}
+
+func TestPrintWarning_RemovesEscapesAndWrapsByVisibleLength(t *testing.T) {
+	terminal.AllowColors(t)
+	fillsLine := strings.Repeat("x", terminal.Columns-len("Warning:  [32mDone "))
+	got := terminal.Output(t, func(screen io.Writer) { printWarning(screen, "\x1b[32mDone %s next", fillsLine) })
+	must.Equal(t, got, "\x1b[33mWarning:\x1b[0m  [32mDone "+fillsLine+"\nnext\n")
+}
+
+func TestStream_KeepsCommandsOnOneLine(t *testing.T) {
+	narrow := stream{width: 20}
+	for _, line := range []string{
+		"run: kubectl create secret generic database --from-literal=url='<the URL>'",
+		"  kubectl inbox acknowledge --context production -n shop orders late-1",
+		"  INBOX_DATABASE_URL='<the URL of the database>'",
+	} {
+		must.Equal(t, narrow.wrap(line), line)
+	}
+	for _, command := range []string{
+		"kubectl inbox acknowledge -n shop orders late-1",
+		"inbox release-lease 0123456789 -f inbox.yaml",
+		"bin/console debug:config messenger --env=prod",
+		"GRANT SELECT, DELETE ON public.messenger_inbox TO app;",
+		"ALTER TABLE public.messenger_inbox SET LOGGED.",
+		"inbox: {retention: 31536000}",
+	} {
+		must.Equal(t, narrow.wrap("Use "+command+" Then try again."), "Use\n"+command+"\nThen try again.")
+	}
+}
+
+func TestPrintFindings_ColorsLabels(t *testing.T) {
+	terminal.AllowColors(t)
+	got := terminal.Output(t, func(screen io.Writer) {
+		must.Succeed(t, printFindings(screen, "error[a-b]: c\n  fix: d\nwarning[e]: f\nerrors: 1\n"))
+	})
+	must.Equal(t, got, "\x1b[31merror[a-b]:\x1b[0m c\n  \x1b[32mfix:\x1b[0m d\n\x1b[33mwarning[e]:\x1b[0m f\nerrors: 1\n")
+}
+
+func TestListPrinter_FitsTerminalAndColorsOnlyVerdicts(t *testing.T) {
+	terminal.AllowColors(t)
+	printer := newListPrinter(outputText, nil)
+	for _, class := range []string{"handled", "\x1b[32mhandled", `App\RecalculateSubscriptionInvoiceTotalsCommand`} {
+		must.Succeed(t, printer.print(failedEntry("12345", class, audit.Finding{Verdict: audit.NotHandled}), time.Now()))
+	}
+	got := terminal.Output(t, func(screen io.Writer) { must.Succeed(t, printer.finish(screen)) })
+	mustFit(t, colorCode.ReplaceAllString(got, ""))
+	uncolored := strings.ReplaceAll(got, "\x1b[32mnot-handled\x1b[0m", "")
+	must.Equal(t, strings.Count(got, "\x1b[32mnot-handled"), 4, "verdicts in the rows and the legend")
+	must.Equal(t, strings.Contains(uncolored, "\x1b"), false, "other text has an escape")
+}
