@@ -231,6 +231,10 @@ dependencies: ## Install missing system packages, unless SKIP_DEPENDENCIES=1.
 generate: ## Generate the deepcopy code, the CRD, the manager's role and docs/reference.
 	$(call generate_into,.)
 
+.PHONY: picture
+picture: ## Generate the README's picture of kubectl inbox status. make test fails when it is not current.
+	$(with_api_server) go test -count=1 -tags integration -run TestReadme_PictureShowsRealStatus ./test/docs -update
+
 .PHONY: check-generated
 check-generated: ## Fail when a generated file is not current.
 	@scratch=$$(mktemp -d) && trap 'rm -rf "$$scratch"' EXIT && $(call generate_into,$$scratch) && \

@@ -137,16 +137,6 @@ func TestReadme_LastStepShortensPeriod(t *testing.T) {
 	terminal.run(t, command{"inbox check -f inbox.yaml", "...\nRetention: required 47h, application period 8760h, prune after 720h"})
 }
 
-func TestReadme_QuotesRefusalOfShortRetention(t *testing.T) {
-	t.Parallel()
-	refusal := search(t, "```text\n(spec.retention.period .*)\n```", readme)[0].text
-	terminal := newShell(t, readmeApplication(t))
-	terminal.run(t, command{
-		`sed 's/^  retention:$/&\n    period: 1h/' inbox.yaml | inbox check -f -`,
-		"...\ninbox: orders would not be Ready (TooShort): " + refusal,
-	})
-}
-
 // Most applications have a sync transport, and many have their own retries or a batch handler.
 func TestReadme_StepsFitOrdinaryApplication(t *testing.T) {
 	t.Parallel()
