@@ -53,8 +53,8 @@ type Resolver struct {
 	Spec v1alpha1.DatabaseSpec
 	// Read returns the data of a Secret.
 	Read func(name string) (map[string][]byte, error)
-	// Source is the word that precedes a Secret's name in error messages. The default is "Secret".
-	Source string
+	// Describe returns how error messages refer to a Secret. If nil, they say "Secret NAME".
+	Describe func(name string) string
 	// Dialer resolves host names in the resource's namespace.
 	Dialer egress.Dialer
 	// Now is the time at which client certificates must be valid.
@@ -287,6 +287,10 @@ func (r Resolver) wrap(secret string, err error) error {
 	if known, ok := errors.AsType[*errclass.Failure](err); ok {
 		failure = *known
 	}
-	failure.Message = fmt.Sprintf("%s %s: %v", cmp.Or(r.Source, "Secret"), secret, err)
+	source := "Secret " + secret
+	if r.Describe != nil {
+		source = r.Describe(secret)
+	}
+	failure.Message = fmt.Sprintf("%s: %v", source, err)
 	return &failure
 }

@@ -91,7 +91,15 @@ func (e Env) Target(queue Queue, inboxSchema string, pools *postgres.Pools) (pro
 func (e Env) resolver() credentials.Resolver {
 	spec := v1alpha1.DatabaseSpec{SecretRef: v1alpha1.SecretKeyReference{Name: DatabasePrefix + URLSuffix}}
 	spec.CASecretRef, spec.ClientCertificateSecretRef = e.certificates(DatabasePrefix)
-	return credentials.Resolver{Spec: spec, Read: e.read, Source: "environment variable", Now: time.Now()}
+	return credentials.Resolver{Spec: spec, Read: e.read, Describe: describeVariable, Now: time.Now()}
+}
+
+func describeVariable(variable string) string {
+	if prefix, isCertificate := strings.CutSuffix(variable, CertificateSuffix); isCertificate {
+		// Either the certificate or its key may be wrong.
+		return fmt.Sprintf("environment variable %s or %s", variable, prefix+KeySuffix)
+	}
+	return "environment variable " + variable
 }
 
 func (e Env) certificates(prefix string) (ca *v1alpha1.SecretKeyReference, client *v1alpha1.ClientCertificateReference) {
@@ -99,20 +107,14 @@ func (e Env) certificates(prefix string) (ca *v1alpha1.SecretKeyReference, clien
 		ca = &v1alpha1.SecretKeyReference{Name: prefix + CASuffix}
 	}
 	if e[prefix+CertificateSuffix]+e[prefix+KeySuffix] != "" {
-		// Errors quote this name, and either variable may be the wrong one.
-		client = &v1alpha1.ClientCertificateReference{Name: prefix + CertificateSuffix + " or " + prefix + KeySuffix}
+		client = &v1alpha1.ClientCertificateReference{Name: prefix + CertificateSuffix}
 	}
 	return ca, client
 }
 
 func (e Env) read(variable string) (map[string][]byte, error) {
-	if certificateName, keyName, found := strings.Cut(variable, " or "); found {
-		certificate := e[certificateName]
-		key := e[keyName]
-		if certificate == "" || key == "" {
-			return nil, invalidURL("only one of the environment variables %s and %s is set; set both", certificateName, keyName)
-		}
-		return map[string][]byte{credentials.KeyCertificate: []byte(certificate), credentials.KeyPrivateKey: []byte(key)}, nil
+	if prefix, isCertificate := strings.CutSuffix(variable, CertificateSuffix); isCertificate {
+		return e.readCertificate(prefix)
 	}
 	value := []byte(e[variable])
 	prefix := strings.TrimSuffix(variable, URLSuffix)
@@ -125,6 +127,17 @@ func (e Env) read(variable string) (map[string][]byte, error) {
 		credentials.KeySentinelUsername: []byte(e[prefix+SentinelUsernameSuffix]),
 		credentials.KeySentinelPassword: []byte(e[prefix+SentinelPasswordSuffix]),
 	}, nil
+}
+
+// readCertificate returns a connection's client certificate together with its key.
+func (e Env) readCertificate(prefix string) (map[string][]byte, error) {
+	certificate := e[prefix+CertificateSuffix]
+	key := e[prefix+KeySuffix]
+	if certificate == "" || key == "" {
+		return nil, invalidURL("only one of the environment variables %s and %s is set; set both",
+			prefix+CertificateSuffix, prefix+KeySuffix)
+	}
+	return map[string][]byte{credentials.KeyCertificate: []byte(certificate), credentials.KeyPrivateKey: []byte(key)}, nil
 }
 
 func invalidURL(format string, args ...any) error {
