@@ -44,6 +44,8 @@ retention from a manifest, and also reads its failure queues and outboxes in Red
 with the variables of "inbox prune". Without -f, it assumes that records last for Symfony's default
 of 7 days.
 
+` + fallbackHelp + `
+
 --list prints a verdict for each failed message instead: handled, not-handled, unknown, no-id or
 unreadable. Before you retry a message, read the explanation below the list. For the details, see
 docs/guides/audit.md in the repository.
@@ -78,11 +80,20 @@ func newAuditCommand() *cobra.Command {
 }
 
 func (a *auditFlags) run(command *cobra.Command) error {
-	env := environment(command)
-	options, err := a.options(env)
-	if err != nil {
+	if err := a.validate(); err != nil {
 		return err
 	}
+	env := environment(command)
+	var inbox *v1alpha1.MessagingInbox
+	if len(a.files) > 0 {
+		var err error
+		if inbox, err = readManifest(a.files); err != nil {
+			return err
+		}
+		env = databaseEnvironment(command, inbox)
+	}
+	announceFallback(command, env)
+	options := a.options(inbox, env)
 	config, err := env.Database()
 	if err != nil {
 		return err
@@ -112,28 +123,29 @@ func (a *auditFlags) run(command *cobra.Command) error {
 	return err
 }
 
-func (a *auditFlags) options(env runconfig.Env) (audit.Options, error) {
+func (a *auditFlags) validate() error {
+	if !a.list && len(a.verdicts)+len(a.failureQueues) > 0 {
+		return errors.New("--verdict and --failure-queue apply to the list; add --list")
+	}
+	for _, verdict := range a.verdicts {
+		if !slices.Contains(audit.Verdicts, audit.Verdict(verdict)) {
+			return fmt.Errorf("--verdict is %q; it can be any of %s", verdict, audit.Verdicts)
+		}
+	}
+	return nil
+}
+
+// options combines the flags with the manifest, which is nil without -f.
+func (a *auditFlags) options(inbox *v1alpha1.MessagingInbox, env runconfig.Env) audit.Options {
 	options := audit.Options{
 		Table: audit.SymfonyTable(a.table), Retention: redelivery.DefaultInboxRetention,
 		QueueTables: a.queueTables, FailureQueues: a.failureQueues,
 	}
-	if !a.list && len(a.verdicts)+len(a.failureQueues) > 0 {
-		return options, errors.New("--verdict and --failure-queue apply to the list; add --list")
-	}
-	for _, verdict := range a.verdicts {
-		if !slices.Contains(audit.Verdicts, audit.Verdict(verdict)) {
-			return options, fmt.Errorf("--verdict is %q; it can be any of %s", verdict, audit.Verdicts)
-		}
-	}
-	if len(a.files) == 0 {
+	if inbox == nil {
 		if a.list { // The operator may be pruning ahead of Symfony.
 			options.Retention = policy.Period(&v1alpha1.MessagingInboxSpec{Retention: v1alpha1.RetentionSpec{ApplicationPeriod: "168h"}})
 		}
-		return options, nil
-	}
-	inbox, err := readManifest(a.files)
-	if err != nil {
-		return options, err
+		return options
 	}
 	config := runconfig.ForScan(&inbox.Spec)
 	options.Table = config.Table
@@ -157,7 +169,7 @@ func (a *auditFlags) options(env runconfig.Env) (audit.Options, error) {
 			options.Batched = append(options.Batched, string(transport.Name))
 		}
 	}
-	return options, nil
+	return options
 }
 
 // retentionNote says which retention the audit assumed, because Symfony may keep records for longer.

@@ -35,7 +35,7 @@ func newCheckCommand() *cobra.Command {
 		Short: "Evaluate manifests as the operator would, without a cluster",
 		Long: `Evaluates MessagingInbox manifests and prints the conditions that the operator would set. With
 INBOX_DATABASE_URL, it also inspects the database and scans the queues.
-An empty value is an error.
+An empty value is an error. The command never uses DATABASE_URL, so that it stays offline in CI.
 The command is read-only, and does not require the secretRef fields that a cluster needs.
 
 ` + environmentHelp + `
@@ -69,6 +69,9 @@ The check is no monitor: it passes if no run has ever happened. Monitor the exit
 			env, err := environmentToCheck(environment(command))
 			if err != nil {
 				return err
+			}
+			if environment(command).FallsBack() {
+				printNote(command, "The check does not use DATABASE_URL. To inspect the database, set INBOX_DATABASE_URL.")
 			}
 			return printChecks(command.OutOrStdout(), output, checkAll(command.Context(), inboxes, env))
 		},

@@ -46,6 +46,8 @@ certificates. To test the handlers' connections too, set ` + runconfig.HandlerUR
 ` + runconfig.HandlerURLPrefix + `1 and so on. Every role needs SELECT, INSERT and DELETE on the table.
 A connection pooler must allow three server connections.
 
+` + fallbackHelp + `
+
 Exit code 0: the drill passed. 1: a guarantee is broken (Broken), an error ended the drill (Failed),
 or it could not run (NotTried) because of a lock, another drill, a missing privilege or an
 unreachable database.`,
@@ -60,16 +62,19 @@ unreachable database.`,
 
 func (d *drillFlags) run(command *cobra.Command) error {
 	table := symfonyTable
+	env := environment(command)
 	if len(d.files) > 0 {
 		inbox, err := readManifest(d.files)
 		if err != nil {
 			return err
 		}
 		table = runconfig.Contract(&inbox.Spec)
+		env = databaseEnvironment(command, inbox)
 	}
+	announceFallback(command, env)
 	ctx, stop := untilSignal(command.Context())
 	defer stop()
-	report := drillTable(ctx, table, environment(command))
+	report := drillTable(ctx, table, env)
 	if d.output == outputJSON {
 		report.Checks = orEmpty(report.Checks)
 		return errors.Join(runner.Publish(command.OutOrStdout(), "", report), drillError(report))

@@ -39,6 +39,8 @@ manifest's own. The readable rows of such a lease stay unchanged; to lower it, r
 "inbox check" and status.retention.otherLeases list the ids. The connection URL comes from the
 environment variable ` + databaseURLVariable + `; its role needs SELECT and DELETE.
 
+` + fallbackHelp + `
+
 Exit code 0: rows were removed, or the lease was lowered. 1: nothing was changed, unparsable rows
 remain, or an error.`,
 		Example: "  inbox release-lease 3f2a91bc07 -f inbox.yaml",
@@ -67,7 +69,8 @@ func exactlyOneLeaseID(command *cobra.Command, arguments []string) error {
 }
 
 func releaseLease(command *cobra.Command, inbox *v1alpha1.MessagingInbox, id string) error {
-	env := environment(command)
+	env := databaseEnvironment(command, inbox)
+	announceFallback(command, env)
 	own := id == standalone.LeaseID(inbox)
 	removal, err := runner.ReleaseLease(command.Context(), runconfig.Contract(&inbox.Spec), env, id, own)
 	if err == nil {

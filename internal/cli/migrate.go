@@ -39,6 +39,8 @@ interrupted build left behind. It names each step on standard error before the s
 spec.schema.policy, spec.schema.approvedPlan and spec.suspend decide whether the plan may be
 applied. The connection URL comes from the environment variable ` + databaseURLVariable + `.
 
+` + fallbackHelp + `
+
 Exit code 0: the table is up to date, or --dry-run printed a plan. 4: the manifest does not
 permit the plan, or the table needs a manual change. 1: an error.`,
 		Example: `  inbox migrate -f inbox.yaml --dry-run > migration.sql
@@ -56,20 +58,22 @@ func (m *migrateFlags) run(command *cobra.Command) error {
 	if err != nil {
 		return err
 	}
+	env := databaseEnvironment(command, inbox)
+	announceFallback(command, env)
 	ctx, stop := untilSignal(command.Context())
 	defer stop()
-	table, err := runner.ResolveSchema(ctx, runconfig.Contract(&inbox.Spec), environment(command))
+	table, err := runner.ResolveSchema(ctx, runconfig.Contract(&inbox.Spec), env)
 	if err != nil {
 		return err
 	}
-	verdict, err := runner.Plan(ctx, table, environment(command))
+	verdict, err := runner.Plan(ctx, table, env)
 	if err != nil {
 		return err
 	}
 	database := policy.DatabaseFacts{Inspected: true, SchemaName: table.Schema, Schema: observe.SchemaFacts(verdict)}
 	decision := policy.Evaluate(inbox, &policy.Facts{Standalone: true, Database: database}, time.Now())
 	if !m.dryRun && decision.MayMigrate {
-		return runMigration(ctx, command, runconfig.ForMigrate(table, verdict.Plan), m.output)
+		return runMigration(ctx, command, env, runconfig.ForMigrate(table, verdict.Plan), m.output)
 	}
 	if m.dryRun && m.output == outputText {
 		return printScript(command, runner.NewSchemaReport(verdict, ""))
@@ -82,11 +86,11 @@ func (m *migrateFlags) run(command *cobra.Command) error {
 }
 
 // runMigration applies the migration that config describes and prints the result.
-func runMigration(ctx context.Context, command *cobra.Command, config runconfig.Config, format string) error {
+func runMigration(ctx context.Context, command *cobra.Command, env runconfig.Env, config runconfig.Config, format string) error {
 	announce := func(step dbschema.Step) {
 		printNote(command.ErrOrStderr(), "Starting to %s.", display.OneLine(step.Description))
 	}
-	verdict, err := runner.Migrate(ctx, config, environment(command), announce)
+	verdict, err := runner.Migrate(ctx, config, env, announce)
 	if err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/internal/run/runner"
 	"github.com/messaginginbox/operator/internal/standalone"
 )
@@ -43,6 +44,8 @@ that the operator manages, use "kubectl inbox prune NAME --now", which also read
 
 ` + environmentHelp + `
 
+` + fallbackHelp + `
+
 Exit code 0: done. Except in a dry run, every queue that the manifest lets the command scan was
 read, and the records that were due are renewed, so a monitor can rely on this code.
 3: stopped by spec.pruning.maxDuration or a signal, with work left.
@@ -69,10 +72,17 @@ func (p *pruneFlags) run(command *cobra.Command) error {
 	if err = useLease(p.leaseID, inbox); err != nil {
 		return err
 	}
-	report, err := p.prune(command, inbox)
+	env := databaseEnvironment(command, inbox)
+	if !p.quiet {
+		announceFallback(command, env)
+	}
+	report, err := p.prune(command, inbox, env)
 	scan := runner.ScanResult(report.Scan)
 	// The scan's errors come first, so that they decide the exit code.
 	err = errors.Join(scanError(scan), lateError(report.Scan), runner.PruneError(report, err))
+	if p.quiet && err != nil { // The cause may be that DATABASE_URL names the wrong database.
+		announceFallback(command, env)
+	}
 	// A forgotten dry run renews nothing, and a hold that restarts every night lets no run delete.
 	queuesChanged := report.Scan != nil && report.Scan.QueuesChanged
 	noteworthy := err != nil || report.DryRun || queuesChanged
@@ -102,8 +112,7 @@ func outcomeText(out stream, report pruner.Report) string {
 	}
 }
 
-func (p *pruneFlags) prune(command *cobra.Command, inbox *v1alpha1.MessagingInbox) (pruner.Report, error) {
-	env := environment(command)
+func (p *pruneFlags) prune(command *cobra.Command, inbox *v1alpha1.MessagingInbox, env runconfig.Env) (pruner.Report, error) {
 	plan := standalone.PlanPruning(command.Context(), inbox, env, p.dryRun)
 	for _, warning := range plan.Warnings {
 		printWarning(command.ErrOrStderr(), "%s", warning)

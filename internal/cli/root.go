@@ -27,8 +27,8 @@ func newRootWithOwnCommands() *cobra.Command {
 		Short: "Check and maintain a Symfony Messenger inbox",
 		Long:  `Checks and maintains a Symfony Messenger inbox. For a cluster: "` + pluginName + `".`,
 		Example: `  inbox import > inbox.yaml
-  INBOX_DATABASE_URL=postgresql://... inbox audit
-  INBOX_DATABASE_URL=postgresql://... inbox prune -f inbox.yaml`,
+  DATABASE_URL=postgresql://... inbox audit
+  DATABASE_URL=postgresql://... inbox prune -f inbox.yaml`,
 	})
 	addGroup(root, "Describe the application", newImportCommand(), newLintCommand(), newWindowCommand())
 	addGroup(root, "Inspect the database", newAuditCommand(), newCheckCommand(), newDrillCommand(), newGrantsCommand())

@@ -48,7 +48,7 @@ func TestCronGuide_RunsAsDocumented(t *testing.T) {
 
 	// A misconfigured run gives no sign of life.
 	for file, code := range map[string]int{
-		"export DATABASE_URL='" + r.database + "'":                                            1,
+		"export INBOX_URL='" + r.database + "'":                                               1,
 		"export INBOX_DATABASE_URL='" + r.server.URLFor("app", appPassword, "postgres") + "'": 4,
 	} {
 		r.save(t, "# ~/.inbox.env\n"+file)

@@ -75,7 +75,9 @@ func newShell(t *testing.T, dir string) *shell {
 		_ = input.Close()
 		_ = bash.Wait()
 	})
-	return &shell{input: input, output: bufio.NewReader(output)}
+	s := &shell{input: input, output: bufio.NewReader(output)}
+	s.run(t, command{text: "unset DATABASE_URL INBOX_DATABASE_URL"}) // The CLI must not reach a developer's database.
+	return s
 }
 
 // run fails the test unless the command has the documented result and output.

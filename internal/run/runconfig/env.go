@@ -30,6 +30,9 @@ const (
 	SentinelPasswordSuffix = "_SENTINEL_PASSWORD" // #nosec G101 -- part of a variable name
 )
 
+// ApplicationURLVariable holds the URL of a Symfony application's default connection.
+const ApplicationURLVariable = "DATABASE_URL"
+
 // HandlerURLPrefix is followed by 0, 1 and so on to name the URLs of the handlers' connections.
 const HandlerURLPrefix = "INBOX_HANDLER_URL_"
 
@@ -44,6 +47,27 @@ func ProcessEnv() Env {
 		env[name] = value
 	}
 	return env
+}
+
+// FallsBack reports whether the URL of the inbox's database comes from DATABASE_URL. An empty
+// INBOX_DATABASE_URL prevents that, because it usually comes from an unset shell variable.
+func (e Env) FallsBack() bool {
+	_, hasOwnURL := e[DatabasePrefix+URLSuffix]
+	return !hasOwnURL && e[ApplicationURLVariable] != ""
+}
+
+// WithoutFallback returns a copy of e that never falls back to DATABASE_URL.
+func (e Env) WithoutFallback() Env {
+	env := maps.Clone(e)
+	delete(env, ApplicationURLVariable)
+	return env
+}
+
+// AllowsFallback reports whether DATABASE_URL may be taken for the database of spec. A spec that
+// names another key of its Secret has the inbox on another connection.
+func AllowsFallback(spec *v1alpha1.MessagingInboxSpec) bool {
+	key := spec.Database.SecretRef.Key
+	return key == "" || key == ApplicationURLVariable
 }
 
 // Database returns the connection settings of the inbox's database.
@@ -90,6 +114,9 @@ func (e Env) Target(queue Queue, inboxSchema string, pools *postgres.Pools) (pro
 // resolver treats each variable as a Secret of the same name.
 func (e Env) resolver() credentials.Resolver {
 	spec := v1alpha1.DatabaseSpec{SecretRef: v1alpha1.SecretKeyReference{Name: DatabasePrefix + URLSuffix}}
+	if e.FallsBack() {
+		spec.SecretRef.Name = ApplicationURLVariable
+	}
 	spec.CASecretRef, spec.ClientCertificateSecretRef = e.certificates(DatabasePrefix)
 	return credentials.Resolver{Spec: spec, Read: e.read, Describe: describeVariable, Now: time.Now()}
 }

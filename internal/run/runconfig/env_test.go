@@ -1,6 +1,7 @@
 package runconfig
 
 import (
+	"os"
 	"testing"
 
 	"github.com/messaginginbox/operator/test/support/must"
@@ -12,4 +13,12 @@ func TestEnv_NamesBothVariablesOfClientCertificate(t *testing.T) {
 
 	env["INBOX_DATABASE_CERTIFICATE"] = "no PEM"
 	must.Get(env.Database()).Fails(t, "environment variable INBOX_DATABASE_CERTIFICATE or INBOX_DATABASE_KEY: ")
+}
+
+func TestConnections_IgnoresApplicationURLInJob(t *testing.T) {
+	t.Setenv("DATABASE_URL", "postgresql://app@db/shop")
+	t.Setenv("INBOX_DATABASE_URL", "") // restores the variable after the test
+	must.Succeed(t, os.Unsetenv("INBOX_DATABASE_URL"))
+
+	must.Get(Config{}.Connections(t.TempDir()).Database()).Fails(t, "INBOX_DATABASE_URL is unset or empty")
 }

@@ -27,7 +27,7 @@ type Connections interface {
 // Connections reads the Secrets that are mounted in dir, or the environment if c references none.
 func (c Config) Connections(dir string) Connections {
 	if c.Database == nil {
-		return ProcessEnv()
+		return ProcessEnv().WithoutFallback() // A webhook may have injected an unrelated DATABASE_URL.
 	}
 	keys := c.SecretKeys()
 	read := func(secret string) (map[string][]byte, error) {

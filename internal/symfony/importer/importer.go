@@ -14,9 +14,11 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/credentials"
 	"github.com/messaginginbox/operator/internal/manifest"
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/internal/symfony/messenger"
 )
 
@@ -203,10 +205,13 @@ func (r *Result) importDatabase() {
 	}
 	name := r.options.Secret
 	key := r.options.SecretKey
-	needsKey := key == "" && variable != "DATABASE_URL"
+	needsKey := key == "" && variable != runconfig.ApplicationURLVariable
 	switch {
 	case name == "":
 		name = r.secretFor("database", "", r.databaseURL())
+		if needsKey {
+			key = credentials.KeyURL // Without a key, the CLI would fall back to DATABASE_URL.
+		}
 	case needsKey && variable != "":
 		key = variable // By default the operator would read DATABASE_URL, which is another database.
 	case needsKey:

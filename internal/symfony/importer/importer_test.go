@@ -199,8 +199,7 @@ func TestImport_MentionsKubectlOnlyWithSecretOrNamespace(t *testing.T) {
 	}
 
 	result, _ := render(t, config, Options{})
-	must.Contain(t, result.Messages(), `Set:
-  INBOX_DATABASE_URL='<the URL of Doctrine connection default>'
+	must.Contain(t, result.Messages(), `--secret.
   INBOX_QUEUE_FAILED_MAIL_URL='<the DSN of failed-mail>'
   INBOX_QUEUE_EVENTS_URL='<the DSN of events>'
 `)
@@ -231,6 +230,14 @@ func TestImport_AsksForKeyOfUnknownConnection(t *testing.T) {
 		result, _ := render(t, config, Options{Secret: "env", SecretKey: test.key})
 		must.Equal(t, strings.Contains(result.Messages(), "--secret-key"), test.asks, test)
 		must.Equal(t, result.Spec.Database.SecretRef.Key, test.key)
+	}
+}
+
+func TestImport_AllowsFallbackOnlyForApplicationURL(t *testing.T) {
+	for connection, wantKey := range map[string]string{"default": "", "ledger": "url"} {
+		result, _ := render(t, load(t, "a: {dsn: 'amqp://h', inbox: {connection: "+connection+"}}"), Options{})
+		must.Equal(t, result.Spec.Database.SecretRef.Key, wantKey, connection)
+		must.Equal(t, strings.Contains(result.Messages(), "INBOX_DATABASE_URL="), wantKey != "", connection)
 	}
 }
 

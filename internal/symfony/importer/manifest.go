@@ -178,18 +178,21 @@ func (r *Result) secretCommands() string {
 	return out.String()
 }
 
-// variableNotes lists the environment variables from which the CLI reads the URLs.
+// variableNotes lists the environment variables that the CLI needs besides the application's DATABASE_URL.
 func (r *Result) variableNotes() string {
-	var out strings.Builder
-	out.WriteString("note: inbox check and inbox prune read their URLs from the environment. Set:\n")
-	fmt.Fprintf(&out, "  %s=%s\n", runconfig.DatabasePrefix+runconfig.URLSuffix, placeholder(r.databaseURL()))
+	var variables strings.Builder
+	if !runconfig.AllowsFallback(r.Spec) {
+		fmt.Fprintf(&variables, "  %s=%s\n", runconfig.DatabasePrefix+runconfig.URLSuffix, placeholder(r.databaseURL()))
+	}
 	for i, queue := range runconfig.Queues(r.Spec) {
 		if url := r.transports[i].url; url != "" {
-			fmt.Fprintf(&out, "  %s=%s\n", queue.EnvPrefix+runconfig.URLSuffix, placeholder(url))
+			fmt.Fprintf(&variables, "  %s=%s\n", queue.EnvPrefix+runconfig.URLSuffix, placeholder(url))
 		}
 	}
-	out.WriteString("note: If you deploy to Kubernetes, import again with --namespace or --secret.\n")
-	return out.String()
+	if variables.Len() == 0 {
+		return ""
+	}
+	return "note: For inbox prune, set these variables. For Kubernetes, import again with --namespace or --secret.\n" + variables.String()
 }
 
 // placeholder formats the description of a value as one word for a shell.

@@ -1,0 +1,37 @@
+package cli
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
+)
+
+// fallbackHelp is part of the help of each command that cannot work without a database.
+const fallbackHelp = `If INBOX_DATABASE_URL is unset, the command uses DATABASE_URL, unless the manifest's
+spec.database.secretRef.key names another key.`
+
+// databaseEnvironment returns the command's variables, without DATABASE_URL if the manifest rules it out.
+func databaseEnvironment(command *cobra.Command, inbox *v1alpha1.MessagingInbox) runconfig.Env {
+	env := environment(command)
+	if !env.FallsBack() || runconfig.AllowsFallback(&inbox.Spec) {
+		return env
+	}
+	printNote(command, "DATABASE_URL is not used, because spec.database.secretRef.key names another key.")
+	return env.WithoutFallback()
+}
+
+// announceFallback names the database if it comes from DATABASE_URL, which the user may not expect.
+func announceFallback(command *cobra.Command, env runconfig.Env) {
+	if !env.FallsBack() {
+		return
+	}
+	// The command itself reports an invalid URL.
+	if config, err := env.Database(); err == nil {
+		printNote(command, "Using DATABASE_URL: "+config.String())
+	}
+}
+
+func printNote(command *cobra.Command, note string) {
+	command.PrintErrln(wrap(note, terminalWidth(command.ErrOrStderr()), ""))
+}
