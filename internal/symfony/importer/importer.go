@@ -286,7 +286,7 @@ func (r *Result) importSchemaPolicy() {
 	case *migrations:
 		r.shared.set("schema.policy", string(v1alpha1.SchemaPolicyObserve), "", nil)
 		r.note("The application uses Doctrine migrations, so spec.schema.policy is Observe. " +
-			"Create the inbox table in a migration, and run it before you wait for the inbox to be Ready.")
+			"Create the inbox table in a migration.")
 	}
 }
 
@@ -319,6 +319,8 @@ func (r *Result) importDiscards() {
 // minOfferedPeriod keeps the table small, and still leaves weeks to notice a wrong manifest.
 const minOfferedPeriod = 30 * 24 * time.Hour
 
+const periodConditions = "# Before you set period, declare every failure queue, and run inbox lint -f in every deployment."
+
 // offerPeriod offers a period that is shorter than the default. It is only a comment, because deleting
 // records that Symfony would keep must be the user's decision.
 func (r *Result) offerPeriod() {
@@ -333,10 +335,7 @@ func (r *Result) offerPeriod() {
 		return
 	}
 	// No space follows the #, so that removing this one character leaves the right indentation.
-	r.periodOffer = fmt.Sprintf("#period: %dd", days)
-	r.note("The manifest sets no period, so records are kept almost as long as Symfony keeps them. " +
-		"To keep the table small, declare every failure queue, run inbox lint -f in every deployment, " +
-		"and then remove the # before period.")
+	r.periodOffer = fmt.Sprintf("#period: %dd\n%s", days, periodConditions)
 }
 
 func daysRoundedUp(d time.Duration) int { return int(math.Ceil(d.Hours() / 24)) }
@@ -358,16 +357,14 @@ func (r *Result) noteAssumptions() {
 	r.noteBundles()
 }
 
-// noteBundles asks for a dump, unless the TODO for unread files already does.
+// noteBundles asks for a dump if the input consists of single files. The TODO for unread files
+// already does that, and a whole project rarely lacks a setting.
 func (r *Result) noteBundles() {
-	if r.config.Complete || len(r.config.Unread) > 0 {
+	hasProject := r.config.Code.Searched
+	if r.config.Complete || hasProject || len(r.config.Unread) > 0 {
 		return
 	}
-	advice := r.config.DumpAdvice()
-	if hasProject := r.config.Code.Searched; hasProject {
-		advice = "To include them, add --console."
-	}
-	r.note("Files do not show the settings that bundles add. %s", advice)
+	r.note("Files do not show the settings that bundles add. %s", r.config.DumpAdvice())
 }
 
 func (r *Result) unsetNote() string {

@@ -155,12 +155,12 @@ func TestImport_OffersPeriodOnlyAsComment(t *testing.T) {
 		config := load(t, "a: {dsn: 'doctrine://default', failure_transport: f, "+test.settings+"}, f: "+test.failed)
 		result, text := render(t, config, Options{})
 		must.Equal(t, result.Spec.Retention.Period, nil, name)
-		must.Equal(t, strings.Contains(result.Messages(), "remove the # before period"), test.want != "", name)
+		must.Equal(t, strings.Contains(result.Messages(), "period"), false, name)
 		if test.want == "" {
 			must.Equal(t, strings.Contains(text, "period:"), false, name, text)
 			continue
 		}
-		must.Contain(t, text, "\n    #period: "+test.want+"\n  transports:\n")
+		must.Contain(t, text, "\n    #period: "+test.want+"\n    "+periodConditions+"\n  transports:\n")
 
 		accepted := must.Get(manifest.Parse("m", []byte(strings.Replace(text, "#period", "period", 1)))).Or(t)[0]
 		spec := &accepted.Spec
