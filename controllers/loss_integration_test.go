@@ -223,7 +223,7 @@ func TestLoss_ReportsNoDetectionWithoutIndex(t *testing.T) {
 		"CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), "+
 			"handled_at timestamp NOT NULL, PRIMARY KEY (consumer, message_id))")
 	s.step(t)
-	mustMention(t, s.inbox, v1alpha1.ConditionRetentionSafe, "The operator cannot detect lost records", "(consumer, handled_at)")
+	mustMention(t, s.inbox, v1alpha1.ConditionRetentionSafe, "Lost records cannot be detected", "(consumer, handled_at)")
 }
 
 func TestLoss_ReportedAfterPauseLongerThanWindow(t *testing.T) {

@@ -36,8 +36,8 @@ var notHandledExceptions = []string{
 	"the inbox was switched off for a while",
 	"a batch handler got the message, and the manifest lacks batchHandlers",
 	"the queue was restored from a backup, or refilled from a copy of its table",
-	"the message waited for a week in a queue that the operator does not scan",
-	"records were lost, and the operator did not notice",
+	"the message waited for a week in a queue that no run scans",
+	"records were lost, and the loss was not detected",
 }
 
 const checkApplicationData = "Before you retry it, check in the application's data whether its work was done."

@@ -198,8 +198,8 @@ func (r Resolver) connectQueue(queue Queue, pools *postgres.Pools, owner string)
 	case parsed.Host != "default":
 		// Only the application can resolve a connection's name. If the operator guessed the inbox's
 		// database, it could scan the wrong table and delete the records of waiting messages.
-		err = r.wrap(secret.name, invalid("the operator cannot resolve the DSN's Doctrine connection: "+
-			"store its PostgreSQL URL instead, or write %s if it is the inbox's database", probe.InboxDSN))
+		err = r.wrap(secret.name, invalid("only the application can resolve the DSN's Doctrine connection: "+
+			"use its PostgreSQL URL instead, or write %s if it is the inbox's database", probe.InboxDSN))
 	case config == nil:
 		config, err = r.Database(nil)
 	}

@@ -154,7 +154,8 @@ func refusePooler(ctx context.Context, conn *pgx.Conn) error {
 		return fmt.Errorf("detect a connection pooler: %w", err)
 	case !direct:
 		return failf(errclass.WaitingOnUser, errclass.ReasonInvalidURL,
-			"Schema changes cannot go through a pooler such as PgBouncer. Point spec.database.migrationSecretRef at PostgreSQL itself.")
+			"Schema changes cannot go through a pooler such as PgBouncer. "+
+				"Connect to PostgreSQL itself (in a cluster, with spec.database.migrationSecretRef).")
 	default:
 		return nil
 	}

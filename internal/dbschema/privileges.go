@@ -29,7 +29,7 @@ func requireSchemaAccess(ctx context.Context, q Querier, c Contract) error {
 		return fmt.Errorf("read the privileges on schema %s: %w", quote(c.Schema), err)
 	case otherOwner != "":
 		return failf(errclass.WaitingOnUser, errclass.ReasonPermissionDenied,
-			"Only its owner %s can add an index to %s. Point spec.database.migrationSecretRef at that role.",
+			"Only its owner %s can add an index to %s. Migrate as that role (in a cluster, with spec.database.migrationSecretRef).",
 			quote(otherOwner), c.QualifiedTable())
 	case !mayCreate:
 		return failf(errclass.WaitingOnUser, errclass.ReasonPermissionDenied,

@@ -204,7 +204,7 @@ func rejectHidden(object *unstructured.Unstructured) error {
 // toInbox validates and defaults the object as the API server would, and converts it.
 func toInbox(object *unstructured.Unstructured) (*v1alpha1.MessagingInbox, error) {
 	if version := object.GetAPIVersion(); version != v1alpha1.GroupVersion.String() {
-		return nil, fmt.Errorf("%s %s: apiVersion is %q, but this version of the operator serves %s",
+		return nil, fmt.Errorf("%s %s: apiVersion is %q, but this version supports only %s",
 			v1alpha1.Kind, object.GetName(), version, v1alpha1.GroupVersion)
 	}
 	rules, err := compiled()

@@ -119,8 +119,8 @@ func (e *evaluation) planAdvice() string {
 	case schema.Building != "":
 		return schema.Building
 	case spec.Schema.Policy == v1alpha1.SchemaPolicyObserve:
-		return "spec.schema.policy is Observe, so the operator does not create or change the table. " +
-			"Do that with a migration of your application. " + advice.findPlanSQL
+		return "spec.schema.policy is Observe, so the table is only verified. " +
+			"Create or change it with a migration of your application. " + advice.findPlanSQL
 	case spec.Suspend:
 		return "Set spec.suspend to false to apply " + advice.planSQL + "."
 	case schema.ApplyFailure != nil:

@@ -349,7 +349,7 @@ func (r *Resource) revertedNote() string {
 		return ""
 	}
 	next := r.offerAcknowledge(" If that spec was a mistake, run: %s", eventID("reverted", p.Until))
-	return fmt.Sprintf("Until %s, the operator keeps records for the %s that an earlier spec required.%s",
+	return fmt.Sprintf("Until %s, runs keep records for the %s that an earlier spec required.%s",
 		instantText(p.Until), display.WithDays(p.Required), next)
 }
 
@@ -377,7 +377,7 @@ func (r *Resource) previousRetention() *v1alpha1.Warning {
 		return nil
 	}
 	id := eventID("previous", p.Until)
-	risk := "The operator keeps records that long."
+	risk := "Runs keep records that long."
 	if application < p.Required {
 		risk = fmt.Sprintf("Symfony deletes their records after %s, so they can be handled twice. "+
 			"Raise Symfony's inbox.retention, then spec.retention.applicationPeriod, to %s, and keep that value until %s.",

@@ -45,7 +45,7 @@ func timestamp(instant *time.Time) *metav1.Time {
 
 // lossDetectionNote explains why lost records cannot be detected, or returns "".
 func (f RecordFacts) lossDetectionNote() string {
-	const undetected = "The operator cannot detect lost records: "
+	const undetected = "Lost records cannot be detected: "
 	switch {
 	case f.SampleFailure != nil:
 		return undetected + f.SampleFailure.Message

@@ -141,7 +141,7 @@ func classifyTLS(err error) (errclass.Failure, bool) {
 // The parts of the message for a timeout.
 const (
 	noAnswer       = "no answer in time"
-	noAnswerAdvice = "check the host, port, network policies, server load and any pooler"
+	noAnswerAdvice = "check the host, port, server load, and any firewall or pooler"
 )
 
 func classifyNetwork(err error) errclass.Failure {
@@ -160,7 +160,7 @@ func classifyNetwork(err error) errclass.Failure {
 		return unreachable(noAnswer + ": " + noAnswerAdvice)
 	case errors.As(err, &network):
 		return unreachable("cannot reach the server (" + display.Printable(rootCause(err)) +
-			"): check the host, port and network policies, and that the server is running")
+			"): check the host, port and any firewall, and that the server is running")
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, net.ErrClosed),
 		errors.Is(err, pgconn.ErrConnClosed):
 		return unreachable("the connection was lost: if this persists, check the logs of the server and any proxy")

@@ -44,7 +44,7 @@ var states = map[string]errclass.Failure{
 	"58": transient(errclass.ReasonUnexpectedError, "the server reported a system error: see its log"),
 	"P0": transient(errclass.ReasonUnexpectedError, "a trigger or function raised an error: see the server's log for its name, then fix it"),
 	"XX": transient(errclass.ReasonUnexpectedError, "the server has an internal error: see its log"),
-	"0A": terminal(errclass.ReasonUnsupportedDatabase, "the server does not support a feature that the operator needs"),
+	"0A": terminal(errclass.ReasonUnsupportedDatabase, "the server does not support a required feature"),
 	"22": terminal(errclass.ReasonUnexpectedError, "the server refuses a value"),
 	"23": terminal(errclass.ReasonUnexpectedError, "a constraint of the table refuses a row"),
 	"42": terminal(errclass.ReasonUnexpectedError,

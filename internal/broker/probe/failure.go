@@ -90,7 +90,7 @@ func explainNetwork(target Target, err error) *queuestate.Failure {
 		}
 		return failed(ReasonNoAnswer, "%s did not answer within %s", where, target.Timeout)
 	case errors.As(err, &operation) && operation.Op == "dial":
-		return failed(ReasonUnreachable, "%s: the connection was refused: check host, port and network policy", where)
+		return failed(ReasonUnreachable, "%s: the connection was refused: check the host, port and any firewall", where)
 	case errors.As(err, &operation), errors.Is(err, syscall.ECONNRESET), errors.Is(err, io.EOF),
 		errors.Is(err, io.ErrUnexpectedEOF):
 		return failed(ReasonUnreachable,

@@ -197,7 +197,7 @@ func (nodeLimitHook) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 			return nil
 		}
 		slots.SetErr(&egress.ResponseError{Problem: fmt.Sprintf("the cluster reports %d nodes, "+
-			"but the operator supports at most %d: check that the URL names the right server",
+			"but at most %d are supported: check that the URL names the right server",
 			len(nodes), maxClusterNodes)})
 		return slots.Err()
 	}

@@ -134,7 +134,7 @@ func (v Verdict) Refusal(d Deletion) string {
 func UnreadableRefusal(id, manifest string) string {
 	const fact = "The table has rows under the transport name " + TransportName + " that this version cannot read. "
 	if id == "" {
-		return fact + "Upgrade to the newest operator version that uses this table."
+		return fact + "Upgrade to the newest version that uses this table."
 	}
 	return fact + fmt.Sprintf("If a newer version still uses this table, upgrade to it. If it was rolled back, "+
 		"run inbox release-lease %s -f %s once the rows are 25 hours old. That also releases the lease if it is abandoned.", id, manifest)

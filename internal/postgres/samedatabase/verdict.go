@@ -63,7 +63,7 @@ func describeOther(o Observation) Verdict {
 	case serversKnown && inbox.DatabaseOID == handler.DatabaseOID:
 		difference = "is a copy of the inbox's database"
 	}
-	return notShared(ReasonDatabaseMismatch, "database %q%s %s %q. Point this Secret and spec.database.secretRef at the same database",
+	return notShared(ReasonDatabaseMismatch, "database %q%s %s %q. Point this connection at the inbox's database",
 		handler.Database, at(handler), difference, inbox.Database)
 }
 

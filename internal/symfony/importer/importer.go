@@ -196,7 +196,7 @@ func (r *Result) covers(t *messenger.Transport) bool { return t.HasInbox && t.In
 func (r *Result) importDatabase() {
 	variable := r.config.Doctrine.URLVariable(r.inbox.Connection)
 	if other := r.config.Doctrine.OtherDatabase(r.inbox.Connection); other != "" {
-		r.Unsupported = fmt.Errorf("connection %q uses %s, but the operator needs PostgreSQL; "+
+		r.Unsupported = fmt.Errorf("connection %q uses %s, but only PostgreSQL is supported; "+
 			"inbox lint and inbox window still apply", r.inbox.Connection, other)
 		if variable != "" {
 			r.Unsupported = fmt.Errorf("%w. If production differs, pass --set-env %s=postgresql://db", r.Unsupported, variable)
@@ -271,7 +271,7 @@ func (r *Result) retention(t *messenger.Transport) time.Duration {
 	return retention
 }
 
-const retentionAdvice = `We recommend that Symfony keeps records for a year, which leaves more time to fix an operator outage:
+const retentionAdvice = `We recommend that Symfony keeps records for a year, which leaves more time to fix an outage of renewal:
   1. In messenger.yaml, set "inbox: {retention: 31536000}" on each transport with an inbox, and deploy it.
   2. Then set "retention: {applicationPeriod: 365d}" in the spec below.
 The table then holds a year of records, unless you also set a shorter spec.retention.period.`
@@ -281,7 +281,7 @@ The table then holds a year of records, unless you also set a shorter spec.reten
 func (r *Result) importSchemaPolicy() {
 	switch migrations := r.config.Doctrine.Migrations; {
 	case migrations == nil:
-		r.note("The operator will create the inbox table. If the application uses Doctrine migrations, " +
+		r.note("The operator or inbox migrate creates the inbox table. If the application uses Doctrine migrations, " +
 			"pass --project or set spec.schema.policy to Observe.")
 	case *migrations:
 		r.shared.set("schema.policy", string(v1alpha1.SchemaPolicyObserve), "", nil)

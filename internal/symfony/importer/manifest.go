@@ -41,7 +41,7 @@ func (r *Result) Manifest() ([]byte, error) {
 		list.Content = append(list.Content, item)
 	}
 	if r.Unsupported != nil {
-		nodeAt(root, "spec.suspend").LineComment = "the operator needs PostgreSQL"
+		nodeAt(root, "spec.suspend").LineComment = "only PostgreSQL is supported"
 	}
 	if r.Spec != nil && r.Spec.Pruning.Suspend {
 		nodeAt(root, "spec.pruning.suspend").LineComment = "remove if the unread files change nothing in this manifest"

@@ -5,7 +5,7 @@ import "github.com/messaginginbox/operator/internal/symfony/importer"
 var databaseNotPostgreSQL = &Rule{
 	ID:       "database-not-postgresql",
 	Severity: Warning,
-	Summary:  "The operator needs PostgreSQL, so it cannot manage this inbox. inbox lint and inbox window still apply.",
+	Summary:  "Only an inbox in PostgreSQL can be managed. inbox lint and inbox window still apply.",
 	Fix:      "If production uses PostgreSQL, pass the URL's variable, as in --set-env DATABASE_URL=postgresql://db.",
 	check: func(s *subject, report reporter) {
 		for _, t := range importer.Inboxes(s.Configuration) {
@@ -78,7 +78,7 @@ var manifestNotCompared = &Rule{
 var manifestDiffers = &Rule{
 	ID:       "manifest-differs",
 	Severity: Error,
-	Summary:  "The manifest differs from the configuration, so the operator may delete records that are needed.",
+	Summary:  "The manifest differs from the configuration, so a run may delete records that are needed.",
 	Fix: "Correct whichever of the two is wrong. " +
 		"inbox import prints a matching manifest, but without your edits, such as spec.retention.period.",
 	check: func(s *subject, report reporter) {

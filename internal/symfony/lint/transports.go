@@ -102,7 +102,7 @@ var redisConsumerShared = &Rule{
 	ID:       "redis-consumer-shared",
 	Severity: Warning,
 	Summary:  "Redis workers with the same consumer name take messages that the others are still handling.",
-	Fix:      "Set the option consumer: '%env(HOSTNAME)%', and run one worker per pod.",
+	Fix:      "Set the option consumer: '%env(HOSTNAME)%', and run one worker per host or container.",
 	check: func(s *subject, report reporter) {
 		for _, t := range s.Transports {
 			consumer := t.Option("consumer")
