@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"regexp"
 	"strings"
 
 	"github.com/jackc/pgx/v5"
@@ -65,11 +66,20 @@ func Classify(err error) errclass.Failure {
 	}
 }
 
-// classifyConnect is classifyLogin, but names the connection timeout if it has expired.
+// unexpandedVariable matches ${NAME}, ${NAME:-default}, $(NAME), and $SOME_NAME if it is the whole text.
+var unexpandedVariable = regexp.MustCompile(`\$\{\w+[^}]*\}|\$\(\w+\)|^\$[A-Z]+_[A-Z0-9_]+$`)
+
+// classifyConnect is classifyLogin, but names the connection timeout if it has expired, and points out
+// a rejected password that looks like a variable. The variable's name is part of the password, so the
+// message omits it.
 func classifyConnect(err *ConnectError) errclass.Failure {
 	failure := classifyLogin(err.cause)
 	if err.timeout > 0 && strings.HasPrefix(failure.Message, noAnswer) {
 		failure.Message = fmt.Sprintf("%s (the connection timeout is %s): %s", noAnswer, display.Duration(err.timeout), noAnswerAdvice)
+	}
+	isRejected := failure.Reason == errclass.ReasonAuthenticationFailed
+	if isRejected && unexpandedVariable.MatchString(err.config.settings["password"]) {
+		failure.Message += ". The password seems to contain an unexpanded variable: replace that with its value"
 	}
 	return failure
 }

@@ -49,6 +49,9 @@ func messageWith(t *rapid.T, password string, cause error) string {
 	if err != nil {
 		t.Skip("a URL cannot hold this password")
 	}
+	if unexpandedVariable.MatchString(password) {
+		t.Skip("this password gets a hint")
+	}
 	return Classify(fmt.Errorf("assess: %w", &ConnectError{config: c, cause: cause})).Message
 }
 
@@ -84,6 +87,20 @@ func TestClassify_OmitsEchoedPassword(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestClassify_PointsOutUnexpandedVariable(t *testing.T) {
+	message := func(password, code string) string {
+		config := must.Get(Parse("postgresql://inbox:" + password + "@db/shop")).Or(t)
+		return Classify(&ConnectError{config: config, cause: &pgconn.PgError{Code: code}}).Message
+	}
+	const hint = ". The password seems to contain an unexpanded variable: replace that with its value"
+	plain := message("hunter2", "28P01")
+	for _, password := range []string{"${POSTGRES_PASSWORD}", "a${DB:-!ChangeMe!}b", "$(PASSWORD)", "$DB_PASSWORD"} {
+		must.Equal(t, message(password, "28P01"), plain+hint, password)
+		must.Equal(t, message(password, "3D000"), message("hunter2", "3D000"), "the password was accepted")
+	}
+	must.Equal(t, message("pa$$WORD_1", "28P01"), plain)
 }
 
 func TestRedactError_KeepsOnlyPrimaryMessage(t *testing.T) {
