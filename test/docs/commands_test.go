@@ -59,6 +59,10 @@ var untested = []string{
 
 	// This needs a Docker engine. TestDockerImage_BuildsWithoutGo runs the target without one.
 	"make docker-image IMG=messaging-inbox-operator:local",
+
+	// These need a Docker engine and a registry.
+	"docker pull dunglas/frankenphp:1-php8.4",
+	"docker compose -f compose.yaml -f compose.prod.yaml build --no-cache",
 }
 
 func TestMain(m *testing.M) {

@@ -80,7 +80,7 @@ func TestCronGuide_RunsWithCompose(t *testing.T) {
 	r.follow(t, "Build the CLI's image", "2. Enable Symfony's inbox", "Prepare the application")
 	must.Equal(t, r.dockerfile, "COPY --from="+cliImage(t)+" "+entrypoint(t)+" /usr/bin/inbox")
 	r.deploy(t)
-	r.follow(t, "Run it in the container")
+	r.follow(t, "Build on the server", "Run it in the container")
 	handleMessage(t, r.database)
 	r.follow(t, "See the first record")
 	must.Equal(t, len(r.crontab), 1, "lines of the crontab")
