@@ -76,7 +76,7 @@ func TestTarget_RejectsUnknownDatabase(t *testing.T) {
 
 	for _, test := range []struct{ url, want string }{
 		{" \n", "no value"},
-		{"doctrine://legacy?queue_name=failed", "store its PostgreSQL URL"},
+		{"doctrine://legacy?queue_name=failed", "use its PostgreSQL URL"},
 	} {
 		data["queue"]["url"] = test.url
 		must.Get(r.Target(queue, "", nil, "")).Fails(t, "Secret queue", test.want)
