@@ -33,14 +33,14 @@ func newPruneCommand() *cobra.Command {
 		Short: "Renew the records of waiting messages, and delete expired ones",
 		Long: `Validates the manifest as "inbox check" does, renews the records of messages that wait in a
 failure queue or an outbox, and deletes expired records in short transactions. The retention,
-the transports and the limits come from the manifest.
+transports and limits come from the manifest.
 
 If queues are scanned, run the command at least daily. The first run can put deletion on hold;
 the output says until when. A run that comes too late to stay ahead of Symfony's garbage
 collection still renews and deletes, but fails.
 
-Each manifest of a table needs its own name, which identifies its retention lease. For a table
-that the operator manages, use "kubectl inbox prune NAME --now", which also reads the status.
+Each manifest of a table needs its own name, which identifies its retention lease. If the
+operator manages the table, use "kubectl inbox prune NAME --now".
 
 ` + environmentHelp + `
 
