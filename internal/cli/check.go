@@ -71,7 +71,7 @@ The check is no monitor: it passes if no run has ever happened. Monitor the exit
 				return err
 			}
 			if environment(command).FallsBack() {
-				printNote(command, "The check does not use DATABASE_URL. To inspect the database, set INBOX_DATABASE_URL.")
+				printNote(command.ErrOrStderr(), "The check does not use DATABASE_URL. To inspect the database, set INBOX_DATABASE_URL.")
 			}
 			return printChecks(command.OutOrStdout(), output, checkAll(command.Context(), inboxes, env))
 		},

@@ -17,7 +17,7 @@ func databaseEnvironment(command *cobra.Command, inbox *v1alpha1.MessagingInbox)
 	if !env.FallsBack() || runconfig.AllowsFallback(&inbox.Spec) {
 		return env
 	}
-	printNote(command, "DATABASE_URL is not used, because spec.database.secretRef.key names another key.")
+	printNote(command.ErrOrStderr(), "DATABASE_URL is not used, because spec.database.secretRef.key names another key.")
 	return env.WithoutFallback()
 }
 
@@ -28,10 +28,6 @@ func announceFallback(command *cobra.Command, env runconfig.Env) {
 	}
 	// The command itself reports an invalid URL.
 	if config, err := env.Database(); err == nil {
-		printNote(command, "Using DATABASE_URL: "+config.String())
+		printNote(command.ErrOrStderr(), "Using DATABASE_URL: %s", config)
 	}
-}
-
-func printNote(command *cobra.Command, note string) {
-	command.PrintErrln(wrap(note, terminalWidth(command.ErrOrStderr()), ""))
 }

@@ -93,12 +93,12 @@ func (s *suspendCommand) run(command *cobra.Command, name string) error {
 			return fmt.Errorf("setting spec.suspend of %s in namespace %s: %w", name, connected.namespace, err)
 		}
 		if owner != "" {
-			command.PrintErrf("Warning: %s manages this resource and may revert the change. Set spec.suspend: %t in its manifest.\n",
+			printWarning(command.ErrOrStderr(), "%s manages this resource and may revert the change. Set spec.suspend: %t in its manifest.",
 				owner, s.suspend)
 		}
 	}
 	if s.suspend && inbox.Status.Renewal != nil {
-		command.PrintErrln("Warning:", renewalWarning(inbox.Status.Renewal))
+		printWarning(command.ErrOrStderr(), "%s", renewalWarning(inbox.Status.Renewal))
 	}
 	return s.printResult(command, inbox, changed)
 }
