@@ -10,7 +10,8 @@ go_env = $(shell go env $(1) 2>/dev/null || true)
 SHARED_FLAGS = -trimpath -vet=off -gcflags=all=-dwarf=false
 export CGO_ENABLED := 0
 export GOFLAGS := $(filter-out $(SHARED_FLAGS),$(call go_env,GOFLAGS)) $(SHARED_FLAGS)
-# GOGC trades memory for CPU time, mostly in the compiler. Tests that measure memory must not inherit it.
+# GOGC trades memory for CPU time, mostly in the compiler. It is set per target, because the
+# memory tests of test-extended need the default.
 build demo test: export GOGC ?= 400
 bin/image/%/inbox: export GOGC ?= 400
 # With -trimpath, a shared cache would replay the findings of another checkout under its paths.

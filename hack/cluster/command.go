@@ -21,6 +21,7 @@ type options struct {
 	directory string // state directory
 	binaries  string // directory of the binaries; empty means the cache
 	source    string // path of hack/cluster; empty means search for it
+	prebuilt  bool   // fail instead of compiling Kubernetes
 }
 
 func newCommand() *cobra.Command {
@@ -81,11 +82,16 @@ func (o *options) ensure(cmd *cobra.Command, show *progress.Printer) (string, er
 	if err != nil {
 		return "", err
 	}
+	if o.prebuilt {
+		if err = binaries.InstallPrebuilt(cmd.Context(), directory, binaries.Kubernetes(), show); err != nil {
+			return "", err
+		}
+	}
 	return directory, binaries.Ensure(cmd.Context(), source, directory, binaries.All(), show)
 }
 
 func newBinaries(o *options) *cobra.Command {
-	return &cobra.Command{
+	cmd := &cobra.Command{
 		Use:   "binaries",
 		Short: "Download or build missing binaries and print their directory",
 		Args:  cobra.NoArgs,
@@ -98,6 +104,8 @@ func newBinaries(o *options) *cobra.Command {
 			return err
 		},
 	}
+	cmd.Flags().BoolVar(&o.prebuilt, "prebuilt", false, "fail instead of compiling Kubernetes")
+	return cmd
 }
 
 func newKubeconfig(o *options) *cobra.Command {

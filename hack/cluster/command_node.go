@@ -72,7 +72,7 @@ func newCheck(o *options) *cobra.Command {
 			return node.CheckPrivileges(o.layout())
 		},
 	}
-	cmd.Flags().BoolVar(&onlyPrivileges, "privileges", false, "ignore missing packages, to see whether installing them would help")
+	cmd.Flags().BoolVar(&onlyPrivileges, "privileges", false, "check only the privileges, not the packages")
 	return cmd
 }
 

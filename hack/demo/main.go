@@ -48,6 +48,8 @@ func run(ctx context.Context, cli, keep bool) error {
 	switch {
 	case err == nil:
 		return d.runInCluster(ctx)
+	case ctx.Err() != nil:
+		return ctx.Err()
 	case errors.Is(err, environment.ErrNotPrebuilt):
 		d.printf("Kubernetes would have to be compiled first.")
 		d.epilogue = seeOperator
@@ -59,8 +61,8 @@ func run(ctx context.Context, cli, keep bool) error {
 
 const seeOperator = `
 
-To see the operator itself, put micromamba, mamba or conda on your PATH, and run
-"make demo" again. Or compile Kubernetes, which takes half an hour on two cores:
+To see the operator itself, run "make demo" again with a working micromamba,
+mamba or conda on your PATH. Or compile Kubernetes, which takes half an hour:
 
     make demo KEEP=1`
 

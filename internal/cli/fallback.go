@@ -9,7 +9,7 @@ import (
 
 // fallbackHelp is part of the help of each command that cannot work without a database.
 const fallbackHelp = `If INBOX_DATABASE_URL is unset, the command uses DATABASE_URL, unless the manifest's
-spec.database.secretRef.key names another key.`
+spec.database.secretRef.key is set to a key other than DATABASE_URL.`
 
 // databaseEnvironment returns the command's variables, without DATABASE_URL if the manifest rules it out.
 func databaseEnvironment(command *cobra.Command, inbox *v1alpha1.MessagingInbox) runconfig.Env {
@@ -17,7 +17,7 @@ func databaseEnvironment(command *cobra.Command, inbox *v1alpha1.MessagingInbox)
 	if !env.FallsBack() || runconfig.AllowsFallback(&inbox.Spec) {
 		return env
 	}
-	printNote(command.ErrOrStderr(), "DATABASE_URL is not used, because spec.database.secretRef.key names another key.")
+	printNote(command.ErrOrStderr(), "DATABASE_URL is not used, because spec.database.secretRef.key is not DATABASE_URL.")
 	return env.WithoutFallback()
 }
 

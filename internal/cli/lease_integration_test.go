@@ -118,7 +118,7 @@ func TestPrune_FailsIfManifestsShareName(t *testing.T) {
 	pruneWith(t, url, second).must(t, exitDone) // an edit, for all that is known
 	pgtest.ExecuteAt(t, url, "UPDATE messenger_inbox SET handled_at = now() - interval '40 days' WHERE message_id = '42'")
 	pruneWith(t, url, first).must(t, exitFailure, "LeaseContested",
-		"have changed back, so this run deletes nothing. If you have corrected", "its own metadata.name")
+		"were changed and then restored, so this run deletes nothing. If you have corrected", "its own metadata.name")
 	mustHaveRecords(t, url, 1000, 1)
 	pruneWith(t, url, first).must(t, exitDone) // The edit was reverted.
 }

@@ -29,7 +29,7 @@ func newStream(out io.Writer) stream {
 		return s
 	}
 	width, _, err := term.GetSize(int(file.Fd())) // #nosec G115 -- descriptors are small
-	if err != nil {
+	if err != nil || width == 0 {
 		return s
 	}
 	s.width = width

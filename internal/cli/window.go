@@ -231,20 +231,23 @@ func printWindowTable(
 		if window.Redispatches {
 			name += " (redispatch)"
 		}
-		first, next, sum := name+"\t", "\t", "\tsum"
+		prefix := name + "\t"
+		nextPrefix := "\t"
+		sumOrigin := "\tsum"
 		if s.width > 0 { // Four columns do not fit a terminal, so the name gets its own row.
-			first, next, sum = name+"\t\t\n  ", "  ", ""
+			prefix = name + "\t\t\n  "
+			nextPrefix = "  "
+			sumOrigin = ""
 		}
-		prefix := first
 		for _, term := range window.Terms {
 			_, _ = fmt.Fprintf(table, "%s%s\t%s\t%s\n", prefix, term, display.Duration(term.Value), term.Origin)
-			prefix = next
+			prefix = nextPrefix
 		}
 		for _, field := range window.Undeclared {
 			_, _ = fmt.Fprintf(table, "%s%s\tunbounded\tundeclared\n", prefix, field)
-			prefix = next
+			prefix = nextPrefix
 		}
-		_, _ = fmt.Fprintf(table, "%swindow\t%s%s\n", prefix, windowText(window.Duration, window.Bounded), sum)
+		_, _ = fmt.Fprintf(table, "%swindow\t%s%s\n", prefix, windowText(window.Duration, window.Bounded), sumOrigin)
 	}
 	withMargin, bounded := requirement.WithMargin(int64(inbox.Spec.Retention.MarginPercent))
 	if err := table.Flush(); err != nil {

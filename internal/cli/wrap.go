@@ -17,8 +17,8 @@ var colorCode = regexp.MustCompile(`\x1b\[\d+m`)
 // visibleLength is the length of text without its colors.
 func visibleLength(text string) int { return len(colorCode.ReplaceAllString(text, "")) }
 
-// offset returns the index of the byte that a terminal shows in the given column.
-func offset(line string, column int) int {
+// indexOfColumn returns the index of the byte that a terminal shows in the given column.
+func indexOfColumn(line string, column int) int {
 	for _, code := range colorCode.FindAllStringIndex(line, -1) {
 		if code[0] < column {
 			column += code[1] - code[0]
@@ -39,8 +39,8 @@ func wrap(text string, width int, suffix string) string {
 			line, indent = unalign(line, indent)
 		}
 		for visibleLength(line) > width {
-			start := offset(line, indent)
-			end := strings.LastIndexByte(line[:offset(line, max(width-len(suffix)+1, 0))], ' ')
+			start := indexOfColumn(line, indent)
+			end := strings.LastIndexByte(line[:indexOfColumn(line, max(width-len(suffix)+1, 0))], ' ')
 			if end <= start { // The word is longer than the line, so break after it.
 				if end = start + strings.IndexByte(line[start:], ' '); end <= start {
 					break
@@ -58,7 +58,7 @@ func wrap(text string, width int, suffix string) string {
 // indentation of its continuation lines.
 func unalign(line string, column int) (unaligned string, indent int) {
 	const hangingIndent = 8
-	second := offset(line, column)
+	second := indexOfColumn(line, column)
 	first := strings.TrimRight(line[:second], " ")
 	return first + "  " + line[second:], min(column, hangingIndent)
 }

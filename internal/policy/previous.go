@@ -377,7 +377,7 @@ func (r *Resource) previousRetention() *v1alpha1.Warning {
 		return nil
 	}
 	id := eventID("previous", p.Until)
-	risk := "Runs keep records that long."
+	risk := "Pruning keeps records that long."
 	if application < p.Required {
 		risk = fmt.Sprintf("Symfony deletes their records after %s, so they can be handled twice. "+
 			"Raise Symfony's inbox.retention, then spec.retention.applicationPeriod, to %s, and keep that value until %s.",

@@ -226,7 +226,7 @@ func TestPreviousRetention_IsCriticalOnlyIfSymfonyDeletesRecordsThatItKept(t *te
 	}{
 		"lowered":                    {"168h", briefChange + time.Second, true, "Symfony deletes their records after 168h"},
 		"lowered after a brief time": {"168h", briefChange, false, "Symfony deletes their records after 168h"},
-		"restored":                   {"400h", briefChange + time.Second, false, "Runs keep records that long"},
+		"restored":                   {"400h", briefChange + time.Second, false, "Pruning keeps records that long"},
 	} {
 		r := evaluated(t, 50, 72)
 		r.Spec.Retention.ApplicationPeriod = test.application

@@ -56,7 +56,7 @@ func ParseURL(raw string) (Settings, error) {
 		return nil, invalid("the URL is enclosed in quotes: remove them")
 	case !slices.Contains([]string{"postgresql", "postgres", "pgsql", "pdo-pgsql", "pdo_pgsql"}, scheme):
 		return nil, new(terminal(errclass.ReasonUnsupportedDatabase, cmp.Or(otherDatabase.FindString(scheme), "the URL's scheme")+
-			" is not supported: only PostgreSQL is; inbox lint and inbox window still apply"))
+			" is not supported: use PostgreSQL; inbox lint and inbox window still apply"))
 	case strings.Contains(rest, "%env("):
 		return nil, invalid("the URL contains %env(...)%, which only Symfony can resolve: reference the resolved URL")
 	}

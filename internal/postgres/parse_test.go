@@ -58,7 +58,7 @@ func TestParse_RejectsInvalidInput(t *testing.T) {
 		name, raw, reason, wantText string
 	}{
 		{"blank input", " \n", errclass.ReasonInvalidURL, "not a URL"},
-		{"MySQL", "mysql://u:hunter22@h/d", errclass.ReasonUnsupportedDatabase, "mysql is not supported: only PostgreSQL is"},
+		{"MySQL", "mysql://u:hunter22@h/d", errclass.ReasonUnsupportedDatabase, "mysql is not supported: use PostgreSQL"},
 		{"pdo-mysql", "pdo-mysql://u:hunter22@h/d", errclass.ReasonUnsupportedDatabase, "mysql"},
 		{"mysqli", "mysqli://u:hunter22@h/d", errclass.ReasonUnsupportedDatabase, "mysql"},
 		{"MariaDB", "mariadb://u:hunter22@h/d", errclass.ReasonUnsupportedDatabase, "mariadb"},

@@ -65,7 +65,7 @@ func PlanPruning(ctx context.Context, inbox *v1alpha1.MessagingInbox, env runcon
 		plan.leases = o.LeaseTable()
 		if o.Facts.Leases.Current.Contested(*claim) {
 			plan.Refusal = &pruner.Report{Result: pruner.ResultFailed, Reason: reasonLeaseContested, Message: fmt.Sprintf(
-				"The queues or transports of manifest %q have changed back, so this run deletes nothing. "+
+				"The queues or transports of manifest %q were changed and then restored, so this run deletes nothing. "+
 					"If you have corrected or reverted an edit, run the command again. "+
 					"If several manifests have this name, they share lease %s: give each its own metadata.name.", inbox.Name, claim.ID)}
 			if plan.Run != nil {

@@ -26,7 +26,7 @@ func EnvtestAssets(ctx context.Context, source, directory string, downloader Dow
 	if prebuiltErr == nil {
 		return directory, nil
 	}
-	// The download is not linked into directory, where a node could meet binaries of two versions.
+	// Keep the download out of directory, so that a node never mixes Kubernetes versions.
 	assets, downloadErr := downloader.download(ctx, show)
 	if downloadErr == nil {
 		return assets, nil
@@ -56,7 +56,8 @@ type Downloader struct {
 	StallTimeout time.Duration
 }
 
-// NewDownloader returns a Downloader that gives up within 30 seconds. source is the path of hack/cluster.
+// NewDownloader returns a Downloader that gives up on a stalled download within 30 seconds. source is the
+// path of hack/cluster.
 func NewDownloader(source string) Downloader {
 	return Downloader{Tool: filepath.Join(source, "..", "tool"), StallTimeout: 14 * time.Second}
 }

@@ -28,7 +28,8 @@ var condaPackages = map[string][]string{
 	"coredns":    {"coredns>=1.8.4"}, // the first version that reads discovery.k8s.io/v1
 }
 
-// InstallPrebuilt adds the missing binaries of set to directory, except our own, without compiling any.
+// InstallPrebuilt adds the missing binaries of set to directory without compiling any. It skips pause,
+// which has no prebuilt copy.
 func InstallPrebuilt(ctx context.Context, directory string, set []Binary, show *progress.Printer) error {
 	return addMissing(directory, set, show, func(missing []Binary) error {
 		var failures []error
@@ -117,7 +118,7 @@ func condaClient() string {
 func condaCreate(ctx context.Context, prefix string, packages []string, show *progress.Printer) error {
 	client := condaClient()
 	if client == "" {
-		return errors.New("neither micromamba, mamba nor conda is on PATH")
+		return errors.New("no conda client was found: put micromamba, mamba or conda on PATH")
 	}
 	show.Step("installing %s with %s", strings.Join(packages, " "), client)
 	args := []string{"create", "--yes", "--quiet", "--prefix", prefix, "--override-channels", "--channel", "conda-forge"}

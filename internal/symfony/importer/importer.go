@@ -358,7 +358,7 @@ func (r *Result) noteAssumptions() {
 }
 
 // noteBundles asks for a dump if the input consists of single files. The TODO for unread files
-// already does that, and a whole project rarely lacks a setting.
+// already does that. For a whole project the note is omitted, because bundles rarely add Messenger settings.
 func (r *Result) noteBundles() {
 	hasProject := r.config.Code.Searched
 	if r.config.Complete || hasProject || len(r.config.Unread) > 0 {

@@ -18,8 +18,8 @@ import (
 var ErrNotPrebuilt = errors.New("no prebuilt Kubernetes is available")
 
 // InstallRequirements installs what the local node needs, and writes its progress to log. It returns an
-// error if this host cannot run the node, or ErrNotPrebuilt unless mayCompile is set. It does nothing if an
-// existing cluster is selected.
+// error if this host cannot run the node. If Kubernetes must be compiled and mayCompile is false, that error
+// is ErrNotPrebuilt. It does nothing if an existing cluster is selected.
 func InstallRequirements(ctx context.Context, mayCompile bool, log io.Writer) error {
 	if os.Getenv(contextVariable) != "" {
 		return nil
@@ -38,14 +38,12 @@ func InstallRequirements(ctx context.Context, mayCompile bool, log io.Writer) er
 		command.Stderr = log
 		return command.Run()
 	}
-	if !mayCompile {
-		if run("go", "-C", filepath.Join("hack", "cluster"), "run", "./prebuilt") != nil {
-			return ErrNotPrebuilt
-		}
-	}
-	// Packages such as containerd change the host, so install them only if the node can use them.
+	// Install nothing on a host that cannot use it.
 	if err = checkNode(ctx, root, "--privileges"); err != nil {
 		return err
+	}
+	if !mayCompile && run("go", "-C", filepath.Join("hack", "cluster"), "run", ".", "binaries", "--prebuilt") != nil {
+		return ErrNotPrebuilt
 	}
 	if err = run("make", "--no-print-directory", "dependencies", "PURPOSE=demo"); err != nil {
 		return fmt.Errorf("install the node's packages: %w", err)
