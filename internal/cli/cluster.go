@@ -158,11 +158,11 @@ func (c *connection) inboxes(ctx context.Context, allNamespaces bool) (*v1alpha1
 	return list, nil
 }
 
-// explainMissingCRD adds a hint if the API server does not know the resource type. It then answers
+// explainMissingCRD replaces the error if the API server does not know the resource type. It then answers
 // with a plain 404 page, whereas a missing resource gets a Status object.
 func explainMissingCRD(err error) error {
 	if apierrors.IsNotFound(err) && apierrors.IsUnexpectedServerError(err) {
-		return fmt.Errorf("the operator's CRD is not installed in this cluster: %w", err)
+		return errors.New("the operator's CRD is not installed in this cluster: install the operator, or choose another --context")
 	}
 	return err
 }

@@ -21,8 +21,13 @@ func databaseEnvironment(command *cobra.Command, inbox *v1alpha1.MessagingInbox)
 	return env.WithoutFallback()
 }
 
-// announceFallback names the database if it comes from DATABASE_URL, which the user may not expect.
+// announceFallback names the database if it comes from DATABASE_URL, which the user may not expect. It also
+// says so if an empty INBOX_DATABASE_URL prevents that.
 func announceFallback(command *cobra.Command, env runconfig.Env) {
+	ownURL, isSet := env[runconfig.DatabasePrefix+runconfig.URLSuffix]
+	if isSet && ownURL == "" && env[runconfig.ApplicationURLVariable] != "" {
+		printNote(command.ErrOrStderr(), "DATABASE_URL is used only if INBOX_DATABASE_URL is unset, not if it is empty.")
+	}
 	if !env.FallsBack() {
 		return
 	}

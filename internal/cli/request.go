@@ -66,8 +66,7 @@ Exit code 0: the run completed. 3: the run reached its time limit, or --timeout 
 		if *dryRun {
 			kind = v1alpha1.RequestDryRun
 		} else if !*now {
-			return fmt.Errorf("choose a mode: %[1]s --now deletes expired records, %[1]s --dry-run counts them",
-				command.CommandPath()+" "+arguments[0])
+			return errors.New("choose a mode: add --now to delete expired records, or --dry-run to count them")
 		}
 		return request.run(command, inboxName(arguments[0]), kind)
 	}

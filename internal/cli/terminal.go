@@ -62,6 +62,8 @@ var copyable = regexp.MustCompile(strings.Join([]string{
 	`(?m)^(run: |  kubectl |  INBOX_\w+=).*`,
 	`kubectl inbox acknowledge -n \S+ \S+ \S+`,
 	`(kubectl )?inbox [a-z-]+( \S+)? -[fn] \S+`,
+	`inbox (audit|check|drill|grants|import|lint|migrate|prune|window)( --?[a-z][a-z-]*)*`,
+	`--ignore \S+`,
 	`(php )?bin/console \w+:\S+( messenger| doctrine)?( --\S+)*`,
 	`(ALTER TABLE|CREATE UNIQUE INDEX|GRANT) [^;\n]*?(;|\.\B|$)`,
 	`\w+: (\{[^}\n]*\}|\[[^]\n]*\])`,

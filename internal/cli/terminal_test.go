@@ -54,6 +54,8 @@ func TestStream_KeepsCommandsOnOneLine(t *testing.T) {
 	for _, command := range []string{
 		"kubectl inbox acknowledge -n shop orders late-1",
 		"inbox release-lease 0123456789 -f inbox.yaml",
+		"inbox migrate --dry-run",
+		"--ignore inbox-without-transaction",
 		"bin/console debug:config messenger --env=prod",
 		"GRANT SELECT, DELETE ON public.messenger_inbox TO app;",
 		"ALTER TABLE public.messenger_inbox SET LOGGED.",

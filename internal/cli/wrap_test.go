@@ -31,6 +31,10 @@ func TestWrap_KeepsWordsAndColumns(t *testing.T) {
 	must.Equal(t, wrap("  inbox audit --list", 15, ` \`), "  inbox audit \\\n  --list")
 }
 
+func TestWrap_IndentsLastColumnOfTable(t *testing.T) {
+	must.Equal(t, wrap("a  b  c  one two three four", 22, ""), "a  b  c  one two three\n         four")
+}
+
 func TestWrap_UnalignsWideColumn(t *testing.T) {
 	must.Equal(t, wrap("  --a-long-flag      one two three four", 24, ""), "  --a-long-flag  one two\n        three four")
 }

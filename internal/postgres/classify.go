@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/jackc/pgx/v5"
@@ -70,16 +71,17 @@ func Classify(err error) errclass.Failure {
 var unexpandedVariable = regexp.MustCompile(`\$\{\w+[^}]*\}|\$\(\w+\)|^\$[A-Z]+_[A-Z0-9_]+$`)
 
 // classifyConnect is classifyLogin, but names the connection timeout if it has expired, and points out
-// a rejected password that looks like a variable. The variable's name is part of the password, so the
-// message omits it.
+// a part of the URL that looks like a variable. The message omits its name, which can be part of the password.
 func classifyConnect(err *ConnectError) errclass.Failure {
 	failure := classifyLogin(err.cause)
 	if err.timeout > 0 && strings.HasPrefix(failure.Message, noAnswer) {
 		failure.Message = fmt.Sprintf("%s (the connection timeout is %s): %s", noAnswer, display.Duration(err.timeout), noAnswerAdvice)
 	}
 	isRejected := failure.Reason == errclass.ReasonAuthenticationFailed
-	if isRejected && unexpandedVariable.MatchString(err.config.settings["password"]) {
-		failure.Message += ". The password seems to contain an unexpanded variable: replace that with its value"
+	hasVariable := func(setting string) bool { return unexpandedVariable.MatchString(err.config.settings[setting]) }
+	inRejectedPassword := isRejected && hasVariable("password")
+	if inRejectedPassword || slices.ContainsFunc([]string{"host", "user", "dbname"}, hasVariable) {
+		failure.Message += ". The URL seems to contain an unexpanded variable: replace that with its value"
 	}
 	return failure
 }

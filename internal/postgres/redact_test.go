@@ -94,13 +94,16 @@ func TestClassify_PointsOutUnexpandedVariable(t *testing.T) {
 		config := must.Get(Parse("postgresql://inbox:" + password + "@db/shop")).Or(t)
 		return Classify(&ConnectError{config: config, cause: &pgconn.PgError{Code: code}}).Message
 	}
-	const hint = ". The password seems to contain an unexpanded variable: replace that with its value"
+	const hint = ". The URL seems to contain an unexpanded variable: replace that with its value"
 	plain := message("hunter2", "28P01")
 	for _, password := range []string{"${POSTGRES_PASSWORD}", "a${DB:-!ChangeMe!}b", "$(PASSWORD)", "$DB_PASSWORD"} {
 		must.Equal(t, message(password, "28P01"), plain+hint, password)
 		must.Equal(t, message(password, "3D000"), message("hunter2", "3D000"), "the password was accepted")
 	}
 	must.Equal(t, message("pa$$WORD_1", "28P01"), plain)
+
+	config := must.Get(Parse("postgresql://inbox:hunter2@db/${POSTGRES_DB}")).Or(t)
+	must.Contain(t, Classify(&ConnectError{config: config, cause: &pgconn.PgError{Code: "3D000"}}).Message, hint)
 }
 
 func TestRedactError_KeepsOnlyPrimaryMessage(t *testing.T) {

@@ -62,6 +62,7 @@ var untested = []string{
 
 	// These need a Docker engine and a registry.
 	"docker pull dunglas/frankenphp:1-php8.4",
+	"docker pull debian:13-slim",
 	"docker compose -f compose.yaml -f compose.prod.yaml build --no-cache",
 }
 
