@@ -165,7 +165,7 @@ func TestLintGuide_StopsDeploymentAfterQueueMoved(t *testing.T) {
 			for _, c := range []command{
 				{text: `sed -i "s/failed: .*/failed: '%env(FAILED_DSN)%'/" config/packages/messenger.yaml`},
 				{text: "variable='" + doctrine + `'; echo "$variable" >>.env`},
-				{text: "touch .env.local"},
+				{text: "touch .env.local && mkdir deploy && mv inbox.yaml deploy/"},
 				{text: deploy},
 				{text: place.move},
 				{deploy, "...\n... failed/type is redis in the configuration...\n...\ninbox: lint failed"},
