@@ -80,30 +80,6 @@ func TestSharedTable_PeerRunsAreNotEarlyPurges(t *testing.T) {
 	}
 }
 
-// When the window grows, it can also include records that another resource pruned.
-func TestSharedTable_WindowGrowthPastPeerCutoffWarns(t *testing.T) {
-	t.Parallel()
-	long := newHarness(t, "retention: {period: 720h, applicationPeriod: 720h}\n  pruning: {schedule: '0 0 29 2 *'}")
-	long.step(t)
-	short := long.addPeer(t, newNamespace(t), "short", func(spec *v1alpha1.MessagingInboxSpec) {
-		spec.Retention.Period = periodOf(168 * time.Hour)
-		spec.Pruning.Schedule = "* * * * *"
-	})
-	long.addRecord(t)
-	cutoff := long.now.Add(-168 * time.Hour)
-	short.finishJob(t, &short.mustHaveJobs(t, 1)[0], 0, &pruner.Report{Result: pruner.ResultDone, RowsDeleted: 3, Cutoff: &cutoff})
-	short.step(t)
-	long.step(t)
-	long.mustBeSafe(t)
-	change(t, long.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
-		spec.Redelivery.MaxDowntime = v1alpha1.Duration{Duration: metav1.Duration{Duration: 400 * time.Hour}}
-	})
-	long.step(t)
-	long.acknowledge(t, long.mustWarn(t, v1alpha1.ReasonWindowGrew).ID)
-	long.step(t)
-	long.mustBeSafe(t)
-}
-
 func TestSharedTable_AllowsDisjointTransports(t *testing.T) {
 	t.Parallel()
 	orders := newHarness(t,

@@ -146,8 +146,6 @@ type TransportSample struct {
 	All bool
 	// LastRecords maps covered transports to the time of their newest record.
 	LastRecords map[string]time.Time
-	// OldestRecords maps covered transports to the time of their oldest record, if it is known.
-	OldestRecords map[string]time.Time
 }
 
 // RoleFacts describes the role of spec.database.pruningSecretRef.

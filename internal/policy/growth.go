@@ -14,24 +14,23 @@ import (
 // windowGrew warns if the window of a transport has grown to include records that were already
 // deleted. Deleting records that are older than the new window adds no risk, so pruning goes on.
 func (r *Resource) windowGrew(now time.Time) *v1alpha1.Warning {
-	if !r.requiresRecordsBefore(r.latestCutoff(), now) || *r.State.Required > effectiveRetention(&r.Spec) {
+	cutoff := r.State.PrunedBefore
+	if !r.requiresRecordsBefore(cutoff, now) || *r.State.Required > effectiveRetention(&r.Spec) {
 		return nil // RetentionSafe reports a retention that is too short.
 	}
 	// Find the transport whose messages are at risk for longest.
 	var (
-		name          string
-		cutoff, until time.Time
+		name  string
+		until time.Time
 	)
 	for _, t := range r.Status.Transports {
-		deletedBefore := r.cutoffOf(t.Name)
-		if !t.Covered || t.Window == nil || deletedBefore == nil {
+		if !t.Covered || t.Window == nil {
 			continue
 		}
-		hadRecords := t.LastRecord != nil && r.State.NoRecordsBefore[t.Name] < deletedBefore.Unix()
-		end := deletedBefore.Add(r.withMargin(t.Window.Duration)).Add(time.Second - 1)
+		hadRecords := t.LastRecord != nil && r.State.NoRecordsBefore[t.Name] < cutoff.Unix()
+		end := cutoff.Add(r.withMargin(t.Window.Duration)).Add(time.Second - 1)
 		if hadRecords && end.After(until) {
 			name = t.Name
-			cutoff = deletedBefore.Time
 			until = end
 		}
 	}
@@ -43,30 +42,8 @@ func (r *Resource) windowGrew(now time.Time) *v1alpha1.Warning {
 		Reason: v1alpha1.ReasonWindowGrew, Critical: true, Subject: "transport " + name, Until: wholeSeconds(until), ID: id,
 		Message: fmt.Sprintf("Transport %s can now redeliver messages later than it used to, but its records from before %s "+
 			"may already be deleted. Their messages can be handled twice until %s. %s",
-			name, instantText(cutoff), instantText(until), checkBeforeRetry),
+			name, instantText(cutoff.Time), instantText(until), checkBeforeRetry),
 	}
-}
-
-// latestCutoff returns the time before which any client may have deleted records, or nil.
-func (r *Resource) latestCutoff() *metav1.Time {
-	return laterCutoff(r.State.PrunedBefore, r.State.SharedCutoff)
-}
-
-// cutoffOf returns the time before which any client may have deleted records of the transport, or nil.
-func (r *Resource) cutoffOf(transport string) *metav1.Time {
-	shared := r.State.SharedCutoff
-	if since, spared := r.State.SparedSince[transport]; spared {
-		shared = wholeSeconds(time.Unix(since, 0))
-	}
-	return laterCutoff(r.State.PrunedBefore, shared)
-}
-
-// laterCutoff returns the later of two cutoffs, each of which may be nil.
-func laterCutoff(a, b *metav1.Time) *metav1.Time {
-	if a == nil || a.Before(b) {
-		return b
-	}
-	return a
 }
 
 // cutoffTolerance covers rounding and clock skew.
@@ -83,7 +60,7 @@ func (r *Resource) requiresRecordsBefore(cutoff *metav1.Time, now time.Time) boo
 // recordUnusedTransports notes the covered transports that never had a record, after a sample has
 // queried for them. However long the window of such a transport is, none of its records was deleted.
 func (r *Resource) recordUnusedTransports(now time.Time) {
-	cutoff := r.latestCutoff()
+	cutoff := r.State.PrunedBefore
 	if cutoff == nil {
 		return
 	}
@@ -115,46 +92,15 @@ func (r *Resource) recordCutoff(run *v1alpha1.PruningRun) {
 // which is assumed to have deleted every older record. A table that has only been seen empty is
 // exempt, so that the window can still be corrected before the first message.
 func (r *Resource) recordApplicationCutoff(ages lossdetect.Ages, now time.Time) {
-	unused := ages.Known && ages.Oldest == nil && r.latestCutoff() == nil
+	unused := ages.Known && ages.Oldest == nil && r.State.PrunedBefore == nil
 	if period := r.Spec.Retention.ApplicationPeriod; !unused && period != v1alpha1.ApplicationNeverDeletes {
 		// A period that was lowered below the required retention is refused, and so not rolled out.
 		r.advancePrunedBefore(wholeSeconds(now.Add(-max(period.Duration(), r.State.Kept.Age))))
 	}
 }
 
-// recordSharedCutoff advances State.SharedCutoff if the table is shared. The runs of other resources are
-// unknown, so they are assumed to have deleted every record that the lease did not require. It is called
-// before the required retention grows and when the sharing ends, so that a steady state causes no write.
-func (r *Resource) recordSharedCutoff(now time.Time) {
-	if !r.sharesTable() || r.State.Required == nil {
-		return
-	}
-	cutoff := wholeSeconds(now.Add(-r.atLeastPrevious(*r.State.Required)))
-	r.State.SharedCutoff = laterCutoff(r.State.SharedCutoff, cutoff)
-	// A record that was spared earlier, but is no longer required, may have been deleted since.
-	maps.DeleteFunc(r.State.SparedSince, func(_ string, since int64) bool { return since < cutoff.Unix() })
-}
-
-// limitSharedCutoff notes the transports whose oldest record is older than State.SharedCutoff. Runs delete
-// a transport's oldest records first, so no other resource has pruned past that record. An entry is
-// never advanced: if that record expires later, that is no early deletion by another resource.
-func (r *Resource) limitSharedCutoff(oldestRecords map[string]time.Time) {
-	if r.State.SharedCutoff == nil {
-		return
-	}
-	spared := map[string]int64{}
-	for _, transport := range CoveredTransports(&r.Spec) {
-		if since, noted := r.State.SparedSince[transport]; noted {
-			spared[transport] = since
-		} else if oldest, found := oldestRecords[transport]; found && oldest.Before(r.State.SharedCutoff.Time) {
-			spared[transport] = oldest.Unix()
-		}
-	}
-	if !maps.Equal(spared, r.State.SparedSince) {
-		r.State.SparedSince = spared
-	}
-}
-
 func (r *Resource) advancePrunedBefore(cutoff *metav1.Time) {
-	r.State.PrunedBefore = laterCutoff(r.State.PrunedBefore, cutoff)
+	if r.State.PrunedBefore == nil || r.State.PrunedBefore.Before(cutoff) {
+		r.State.PrunedBefore = cutoff
+	}
 }

@@ -192,9 +192,6 @@ func (e *evaluation) updateOtherLeases() {
 	deletion := e.deletion()
 	if leases := e.facts.Leases.Current; leases != nil {
 		verdict := leases.Evaluate(deletion)
-		if len(verdict.Others) == 0 { // The last other lease may have just ended.
-			e.recordSharedCutoff(e.earliest)
-		}
 		e.State.BlockingLease = verdict.Blocking
 		e.State.LeasesUnreadable = verdict.Unreadable
 		e.State.UnreadableLease = verdict.UnreadableID

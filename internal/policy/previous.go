@@ -136,7 +136,6 @@ func (r *Resource) setRequirement(requirement redelivery.Requirement, now time.T
 
 	// These steps read the state and the transports' windows from before the change.
 	if change.grows() {
-		r.recordSharedCutoff(now) // Other resources may have pruned up to the shorter retention.
 		r.recordRaise(change, now)
 	}
 	if change.dropsRetention() {

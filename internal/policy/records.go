@@ -29,7 +29,6 @@ func (e *evaluation) updateTransports() {
 	saveLastRecords(&e.Spec, e.Status.Transports, found.LastRecords, e.Observations)
 	if e.facts.Database.Schema.Usable() {
 		e.recordUnusedTransports(e.clock)
-		e.limitSharedCutoff(found.OldestRecords)
 	}
 	if leases := e.facts.Leases.Current; leases != nil { // Otherwise transports of other resources would appear uncovered.
 		table := e.tableStatus()

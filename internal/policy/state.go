@@ -42,13 +42,8 @@ type State struct {
 	// PrunedBefore is the latest cutoff before which our runs or Symfony are known or assumed to have
 	// deleted records.
 	PrunedBefore *metav1.Time `json:"prunedBefore,omitempty"`
-	// SharedCutoff is the latest cutoff before which other resources may have deleted records.
-	SharedCutoff *metav1.Time `json:"sharedCutoff,omitempty"`
-	// SparedSince maps a transport to the Unix time of a record that outlasted SharedCutoff. Other
-	// resources have deleted no record of the transport from that time on.
-	SparedSince map[string]int64 `json:"sparedSince,omitempty"`
 	// NoRecordsBefore maps a transport to the Unix time until which it had no record. An entry is
-	// dropped when PrunedBefore or SharedCutoff passes it.
+	// dropped when PrunedBefore passes it.
 	NoRecordsBefore map[string]int64 `json:"noRecordsBefore,omitempty"`
 	// AcknowledgedGrowth is the id of the last WindowGrew warning that was acknowledged.
 	AcknowledgedGrowth string `json:"acknowledgedGrowth,omitempty"`

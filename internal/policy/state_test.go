@@ -66,7 +66,6 @@ func TestState_RoundTrips(t *testing.T) {
 		Reset: &Reset{ID: "reset-1", Until: at}, Backlog: 1, Kept: Kept{Age: 1, RaisedAt: at, RaisedFrom: 2},
 		NoRecordsBefore: map[string]int64{"mail": 1}, AcknowledgedGrowth: "grown-1",
 		Required: new(time.Duration), PrunedBefore: whole, NewestRecord: whole,
-		SharedCutoff: whole, SparedSince: map[string]int64{"orders": 1},
 		Previous: &PreviousRetention{Required: 1, KeptBefore: 2, InForceFor: math.MaxInt64, Until: at},
 		History: &lossdetect.History{
 			Last: lossdetect.Counters{

@@ -34,16 +34,13 @@ type Transports struct {
 	// LastRecords maps each covered transport to the time of its newest record. Without Symfony's
 	// index, it has the time of an arbitrary record of each unseen transport.
 	LastRecords map[string]time.Time
-	// OldestRecords maps each covered transport to the time of its oldest record. It is empty without
-	// Symfony's index.
-	OldestRecords map[string]time.Time
 }
 
 // Names tells ReadTransports which transport names to expect and which to search for.
 type Names struct {
 	// Known names are excluded from Transports.Others.
 	Known []string
-	// Covered are the transports whose newest and oldest records are searched for.
+	// Covered are the transports whose newest records are searched for.
 	Covered []string
 	// Unseen are the covered transports for which no record has been found yet. Without Symfony's
 	// index, they are looked up through the unique key.
@@ -59,7 +56,7 @@ const otherNames = `(SELECT coalesce(array_agg(name ORDER BY name), '{}')
 	FROM (SELECT DISTINCT left(name::text, %d) COLLATE "C" AS name FROM found
 		WHERE name IS NOT NULL AND name::text <> ALL ($1::text[]) ORDER BY name LIMIT %d) AS others)`
 
-// ReadTransports finds unknown transport names and the newest and oldest record of each covered
+// ReadTransports finds unknown transport names and the newest record of each covered
 // transport, without scanning the table. It uses Symfony's index or the unique key, and returns an empty
 // result if the table has neither. It needs SELECT on the table.
 func ReadTransports(
@@ -80,10 +77,7 @@ func ReadTransports(
 			return err
 		}
 		var err error
-		if found.LastRecords, err = reader.lastRecords(ctx, tx, names); err != nil {
-			return err
-		}
-		found.OldestRecords, err = reader.oldestRecords(ctx, tx, names.Covered)
+		found.LastRecords, err = reader.lastRecords(ctx, tx, names)
 		return err
 	})
 	if err != nil {
@@ -132,21 +126,6 @@ func (o orderedReader) lastRecords(ctx context.Context, tx pgx.Tx, names Names) 
 		return last, o.readTimes(ctx, tx, last, fmt.Sprintf(newestOfEach, maxSteps), names.Covered)
 	}
 	return last, o.readTimes(ctx, tx, last, anyOfEach, names.Unseen)
-}
-
-// oldestOfEach returns the oldest record time for each transport in $1. It matches the transport with two
-// bounds for the same reason as newestOfEach.
-const oldestOfEach = `SELECT name::text, at FROM unnest($1::text[]) AS name, LATERAL (SELECT "handled_at" AS at FROM {table}
-	WHERE "consumer" >= name AND "consumer" <= name AND "handled_at" > '-infinity'
-	ORDER BY "consumer", "handled_at" LIMIT 1) AS oldest`
-
-// oldestRecords returns the oldest record time per transport, or nothing without Symfony's index.
-func (o orderedReader) oldestRecords(ctx context.Context, tx pgx.Tx, transports []string) (map[string]time.Time, error) {
-	oldest := map[string]time.Time{}
-	if !o.hasTransportIndex {
-		return oldest, nil
-	}
-	return oldest, o.readTimes(ctx, tx, oldest, oldestOfEach, transports)
 }
 
 // readTimes runs statement for the named transports and stores the resulting times in into.

@@ -141,24 +141,3 @@ func TestReadTransports_ReplacesInvalidUTF8(t *testing.T) {
 		t.Errorf("%q, want caf and a replacement character, once", found.Others)
 	}
 }
-
-func TestReadTransports_FindsOldestRecords(t *testing.T) {
-	conn := pgtest.Connect(t, pgtest.Shared(t).NewDatabase(t))
-	pgtest.Execute(t, conn, `CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL,
-			handled_at timestamp NOT NULL, PRIMARY KEY (consumer, message_id));
-		INSERT INTO messenger_inbox VALUES ('orders', 'a', '2026-05-03'), ('orders', 'b', '2026-05-02'),
-			('mail', 'a', '2026-05-04'), ('mail', 'b', '-infinity'), ('uncovered', 'a', '2026-05-01');
-		SET timezone = 'Europe/Berlin'`)
-	oldestRecords := func() (oldest []string) {
-		observed := must.Get(dbschema.Inspect(t.Context(), conn, contract)).Or(t)
-		found := must.Get(ReadTransports(t.Context(), conn, contract, observed, Names{Covered: []string{"orders", "mail", "unused"}})).Or(t)
-		for transport, at := range found.OldestRecords {
-			oldest = append(oldest, transport+" "+at.UTC().Format("2006-01-02 15:04"))
-		}
-		slices.Sort(oldest)
-		return oldest
-	}
-	must.EqualList(t, oldestRecords(), nil, "without Symfony's index")
-	pgtest.Execute(t, conn, "CREATE INDEX ON messenger_inbox (consumer, handled_at)")
-	must.EqualList(t, oldestRecords(), []string{"mail 2026-05-04 00:00", "orders 2026-05-02 00:00"})
-}
