@@ -106,7 +106,7 @@ func (r *Resource) backlogRetention(observations Observations) time.Duration {
 }
 
 // BacklogPostponesDeletion reports whether a backlog keeps records for longer than the period.
-func (r *Resource) BacklogPostponesDeletion() bool { return r.State.Backlog > Period(&r.Spec) }
+func (r *Resource) BacklogPostponesDeletion() bool { return r.requiredByBacklog > Period(&r.Spec) }
 
 // backlog warns about the longest wait, preferring messages whose records are not renewed.
 func (r *Resource) backlog(observations Observations) *v1alpha1.Warning {
@@ -130,7 +130,7 @@ func (r *Resource) backlog(observations Observations) *v1alpha1.Warning {
 	switch {
 	case worst.renewed:
 		risk = "Each scan renews its record, if its id is readable."
-	case r.State.Backlog > r.Spec.Retention.ApplicationPeriod.Duration():
+	case r.requiredByBacklog > r.Spec.Retention.ApplicationPeriod.Duration():
 		warning.Critical = true
 		warning.HoldsDeletion = true
 		risk = "Symfony may delete its record meanwhile, so it can be handled twice. Nothing is pruned while it waits."

@@ -46,6 +46,6 @@ func TestBacklogRetention_IsZeroUnlessItExceedsBoundedRequirement(t *testing.T) 
 		"another window is longer": {redis + ", {name: b, type: custom, redelivery: {window: 900h}}]", false},
 		"unbounded window":         {redis + ", {name: b, type: custom}]", false},
 	} {
-		must.Equal(t, observed(declared(t, test.spec), backlog).State.Backlog > 0, test.raises, name)
+		must.Equal(t, observed(declared(t, test.spec), backlog).requiredByBacklog > 0, test.raises, name)
 	}
 }

@@ -37,7 +37,7 @@ func TestPeriod_PrecedesSymfonyUnlessRecordsAreRequired(t *testing.T) {
 		"window beyond 168h":      {400, "720h", func(*Resource) {}, 714},
 		"window within the lead":  {717, "720h", func(*Resource) {}, 717},
 		"previous retention":      {47, "168h", func(r *Resource) { r.State.Previous = r.State.Previous.extended(165*hour, start) }, 165},
-		"backlog":                 {47, "168h", func(r *Resource) { r.State.Backlog = 165 * hour }, 165},
+		"backlog":                 {47, "168h", func(r *Resource) { r.requiredByBacklog = 165 * hour }, 165},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := withoutPeriod(t, test.window, test.application)

@@ -91,7 +91,7 @@ func (r *Resource) leaseClaim(renewal RenewalPlan, observations Observations) le
 	if r.State.Required != nil {
 		// A scan cannot renew the record of a message whose id it cannot read. Such a record relies on
 		// Policy.Declared, the retention derived from maxAge, so the lease must cover that too.
-		claim.Retention = r.atLeastPrevious(max(*r.State.Required, r.State.Backlog, renewal.Policy.Declared))
+		claim.Retention = r.atLeastPrevious(max(*r.State.Required, r.requiredByBacklog, renewal.Policy.Declared))
 	}
 	return claim
 }

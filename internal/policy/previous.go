@@ -122,7 +122,7 @@ func (r *Resource) setTransports(requirement redelivery.Requirement, observation
 	r.Status.Transports = transportStatuses(requirement)
 	r.State.Brokers = observations.Settings
 	addObservations(r.Status.Transports, observations)
-	r.State.Backlog = r.backlogRetention(observations)
+	r.requiredByBacklog = r.backlogRetention(observations)
 }
 
 // setRequirement records the required retention in the state and the status, and carries over a

@@ -397,7 +397,7 @@ func TestObservation_ComparesBacklogWithDeclaredDowntime(t *testing.T) {
 	backlog := mergeProbes([]queuestate.Result{seen("a", queuestate.Observation{Pending: 1, Oldest: new(noon.Add(-48 * time.Hour))})}, nil, nil, noon)
 	for downtime, raised := range map[string]bool{"1h": true, "72h": false} {
 		spec := declared(t, "redelivery: {maxDowntime: "+downtime+"}\n  transports: [{name: a, type: redis}]")
-		must.Equal(t, observed(spec, backlog).State.Backlog > 0, raised, downtime)
+		must.Equal(t, observed(spec, backlog).requiredByBacklog > 0, raised, downtime)
 	}
 }
 

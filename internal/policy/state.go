@@ -29,8 +29,6 @@ type State struct {
 	Reset *Reset `json:"reset,omitempty"`
 	// Required is the required retention before rounding, or nil if it is unbounded.
 	Required *time.Duration `json:"required,omitempty"`
-	// Backlog is the retention that a backlog requires, or 0 if that is no more than Required.
-	Backlog time.Duration `json:"backlog,omitempty"`
 	// Kept tracks how long required records survive the application's garbage collection.
 	Kept Kept `json:"kept,omitzero"`
 	// Previous is the retention that was required before a spec change, if it still applies.
@@ -105,6 +103,8 @@ type Resource struct {
 	State State
 	// SchemaName is the schema of the table, or "" while it is unresolved.
 	SchemaName string
+	// requiredByBacklog is the retention that a backlog requires, or 0 if that is no more than State.Required.
+	requiredByBacklog time.Duration
 	// standalone is Facts.Standalone. It only selects the wording of advice.
 	standalone bool
 	// manifestFile is Facts.ManifestFile.

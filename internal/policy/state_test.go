@@ -63,7 +63,7 @@ func TestState_RoundTrips(t *testing.T) {
 	at, whole := start.Add(123456*time.Microsecond), &metav1.Time{Time: start.Local()}
 	r := evaluated(t, 100, 168)
 	r.State = State{
-		Reset: &Reset{ID: "reset-1", Until: at}, Backlog: 1, Kept: Kept{Age: 1, RaisedAt: at, RaisedFrom: 2},
+		Reset: &Reset{ID: "reset-1", Until: at}, Kept: Kept{Age: 1, RaisedAt: at, RaisedFrom: 2},
 		NoRecordsBefore: map[string]int64{"mail": 1}, AcknowledgedGrowth: "grown-1",
 		Required: new(time.Duration), PrunedBefore: whole, NewestRecord: whole,
 		Previous: &PreviousRetention{Required: 1, KeptBefore: 2, InForceFor: math.MaxInt64, Until: at},
