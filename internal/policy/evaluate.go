@@ -78,21 +78,10 @@ type evaluation struct {
 func Evaluate(inbox *v1alpha1.MessagingInbox, facts *Facts, now time.Time) *Decision {
 	e := newEvaluation(inbox, facts, now)
 
-	// Apply the facts to the status and the state. A step uses the results of the steps above it.
-	e.updateQueueTables() // which queue tables the schema has
-	e.updateRequirement() // what the spec and the brokers require
-	e.updateSchema()      // which table it is, and whether it was dropped
-	e.updateLease()       // what an earlier resource of this name required
-	e.updateTable()       // the table's size
-	e.updateOtherLeases() // what other resources require, and at which age a run deletes
-	e.updateTransports()  // which transports have records
-	e.updateUndeclared()  // since when the spec has lacked one of them
-	e.recordRuns()        // what the operator has deleted
-	e.updateHistory()     // what other clients have deleted
-	e.updateRenewal()     // whether the scans are in time
-	e.updateBehind()      // whether expired records remain
-	e.dropEndedHold()     // whether the last run's message still applies
-	e.updateWarnings()    // which records are at risk
+	// Apply the facts to the status and the state. Each phase uses the results of the phases above it.
+	e.determineRetention()
+	e.trackRecords()
+	e.assessRisks()
 
 	e.set(
 		e.retentionSafe(),
@@ -123,6 +112,38 @@ func Evaluate(inbox *v1alpha1.MessagingInbox, facts *Facts, now time.Time) *Deci
 	e.Status.ObservedGeneration = e.Generation
 	e.save()
 	return &e.Decision
+}
+
+// determineRetention finds out how long the records of which table must be kept.
+func (e *evaluation) determineRetention() {
+	e.updateQueueTables() // which queue tables the schema has
+	// updateRequirement compares the spec with the transports of the stored status, so no step above it
+	// may change Status.Transports.
+	e.updateRequirement() // what the spec and the brokers require
+	e.updateSchema()      // which table it is, and whether it was dropped
+	e.updateLease()       // what an earlier resource of this name required
+	e.updateOtherLeases() // what other resources require, and at which age a run deletes
+}
+
+// trackRecords finds out which records exist, and which client has deleted the others.
+func (e *evaluation) trackRecords() {
+	e.updateTable() // the table's size
+	// If the table was replaced, updateSchema has cleared the last records. updateTransports must follow
+	// it, or the records of the new table would be cleared too.
+	e.updateTransports() // which transports have records
+	e.updateUndeclared() // since when the spec has lacked one of them
+	e.recordRuns()       // what our runs have deleted
+	// updateHistory must follow recordRuns, or it would take the deletions of our own run for a loss.
+	e.updateHistory() // what other clients have deleted
+}
+
+// assessRisks finds out whether renewal and pruning keep up, and what the user must be told.
+func (e *evaluation) assessRisks() {
+	e.updateRenewal()   // whether the scans are in time
+	e.updateBehind()    // whether expired records remain
+	e.dropEndedHold()   // whether the last run's message still applies
+	e.updateWarnings()  // which records are at risk
+	e.updateFirstScan() // when renewal began
 }
 
 // clockTolerance is the apparent clock difference that query latency can explain.

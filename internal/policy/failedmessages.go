@@ -83,46 +83,53 @@ func (r *Resource) untilDrained(id string) string {
 		r.offerAcknowledge(" To end it sooner, run: %s", id)
 }
 
-// recordsProtected extends RecordsProtected with messages that may have lost their records before renewal
-// began. Nothing can restore those records, so this is no warning, and only the first scan emits an event.
+// oldMessagesNote describes messages that may have lost their records before renewal began. Nothing can
+// restore those records, so this is no warning.
+const oldMessagesNote = "Symfony may have deleted the records of old waiting messages before renewal began. " + checkBeforeRetry
+
+// recordsProtected extends RecordsProtected with oldMessagesNote.
 func (e *evaluation) recordsProtected() metav1.Condition {
 	protected := RecordsProtected(e.Status.Warnings)
 	neverConnected := e.Status.Schema == nil // updateSchema sets it, and keeps it during an outage.
-	if neverConnected && protected.Status == metav1.ConditionTrue {
+	switch {
+	case protected.Status != metav1.ConditionTrue:
+	case neverConnected:
 		return isUnknown(protected.Type, v1alpha1.ReasonNotInspected, "The records were not inspected.")
-	}
-	scan := e.evidence().Scan
-	if scan == nil || scanFailed(scan) {
-		return protected
-	}
-	isFirstScan := e.State.FirstScan.IsZero()
-	if isFirstScan {
-		e.recordFirstScan()
-	}
-	// A longer applicationPeriod is usually set together with the installation.
-	collectedAfter := min(e.Spec.Retention.ApplicationPeriod.Duration(), redelivery.DefaultInboxRetention)
-	if !foundMessageBefore(scan, e.renewalStart().Add(-collectedAfter)) {
-		return protected
-	}
-	note := "Symfony may have deleted the records of old waiting messages before renewal began. " + checkBeforeRetry
-	if isFirstScan {
-		e.Events = append(e.Events, Event{Reason: "OldMessages", Action: "Scan", Message: note})
-	}
-	if protected.Status == metav1.ConditionTrue {
-		protected.Message = note
+	case e.foundOldMessages():
+		protected.Message = oldMessagesNote
 	}
 	return protected
 }
 
-// recordFirstScan stores the time of the last scan, if there was one, as State.FirstScan. A manifest has
-// no stored state, so the CLI cannot know whether that scan was the first.
-func (e *evaluation) recordFirstScan() {
-	if e.facts.Standalone {
+// updateFirstScan sets State.FirstScan, and emits oldMessagesNote as an event for that scan only.
+func (e *evaluation) updateFirstScan() {
+	if !e.State.FirstScan.IsZero() || e.successfulScan() == nil {
 		return
 	}
-	if renewal := e.Status.Renewal; renewal != nil && renewal.LastScan != nil {
+	// A manifest has no stored state, so the CLI cannot know whether the last scan was the first.
+	if renewal := e.Status.Renewal; !e.facts.Standalone && renewal != nil && renewal.LastScan != nil {
 		e.State.FirstScan = renewal.LastScan.UTC()
 	}
+	if e.foundOldMessages() {
+		e.Events = append(e.Events, Event{Reason: "OldMessages", Action: "Scan", Message: oldMessagesNote})
+	}
+}
+
+// successfulScan returns the last scan, or nil if there was none or it failed.
+func (e *evaluation) successfulScan() *v1alpha1.ScanResult {
+	if scan := e.evidence().Scan; scan != nil && !scanFailed(scan) {
+		return scan
+	}
+	return nil
+}
+
+// foundOldMessages reports whether the last scan found a message whose record could have expired before
+// renewal began.
+func (e *evaluation) foundOldMessages() bool {
+	scan := e.successfulScan()
+	// A longer applicationPeriod is usually set together with the installation.
+	collectedAfter := min(e.Spec.Retention.ApplicationPeriod.Duration(), redelivery.DefaultInboxRetention)
+	return scan != nil && foundMessageBefore(scan, e.renewalStart().Add(-collectedAfter))
 }
 
 // renewalStart returns when renewal began, or zero if that is unknown. If the CLI finds no lease,

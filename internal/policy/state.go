@@ -25,18 +25,34 @@ const (
 // status.workingState, so that it changes atomically with the conditions.
 type State struct {
 	Version int `json:"version"`
+
+	// These fields decide what a run may delete.
+
 	// Reset is set if an earlier state was lost, and stops deletion.
 	Reset *Reset `json:"reset,omitempty"`
 	// Required is the required retention before rounding, or nil if it is unbounded.
 	Required *time.Duration `json:"required,omitempty"`
-	// Kept tracks how long required records survive the application's garbage collection.
-	Kept Kept `json:"kept,omitzero"`
 	// Previous is the retention that was required before a spec change, if it still applies.
 	Previous *PreviousRetention `json:"previous,omitempty"`
 	// Reverted is like Previous, but was in force only briefly or for no record. It causes no warning.
 	Reverted *PreviousRetention `json:"reverted,omitempty"`
+	// Brokers holds the last observed settings of each transport.
+	Brokers map[string]*ObservedSettings `json:"brokers,omitempty"`
+	// QueueTables counts the last known SchemaFacts.QueueTables, except those with scan: false.
+	QueueTables int `json:"queueTables,omitempty"`
+	// BlockingLease and LeasesUnreadable are the result of the last successful read of the leases.
+	BlockingLease    *lease.Lease `json:"blockingLease,omitempty"`
+	LeasesUnreadable bool         `json:"leasesUnreadable,omitempty"`
+	// UnreadableLease is the lease.Verdict.UnreadableID of that read.
+	UnreadableLease string `json:"unreadableLease,omitempty"`
+
+	// These fields decide which warnings, notes and alerts appear. Kept and History can also make a
+	// condition False, and LastLoss reaches the audit through the lease.
+
 	// Raise is zero if the required retention was never raised, or the raise was taken back.
 	Raise Raise `json:"raise,omitzero"`
+	// Kept tracks how long required records survive the application's garbage collection.
+	Kept Kept `json:"kept,omitzero"`
 	// PrunedBefore is the latest cutoff before which our runs or Symfony are known or assumed to have
 	// deleted records.
 	PrunedBefore *metav1.Time `json:"prunedBefore,omitempty"`
@@ -52,23 +68,17 @@ type State struct {
 	History *lossdetect.History `json:"history,omitempty"`
 	// LastLoss is when the last loss was found. It outlasts the warning, so that it always reaches the lease.
 	LastLoss time.Time `json:"lastLoss,omitzero"`
-	// Brokers holds the last observed settings of each transport.
-	Brokers map[string]*ObservedSettings `json:"brokers,omitempty"`
-	// BlockingLease and LeasesUnreadable are the result of the last successful read of the leases.
-	BlockingLease    *lease.Lease `json:"blockingLease,omitempty"`
-	LeasesUnreadable bool         `json:"leasesUnreadable,omitempty"`
-	// UnreadableLease is the lease.Verdict.UnreadableID of that read.
-	UnreadableLease string `json:"unreadableLease,omitempty"`
-	// QueueTables counts the last known SchemaFacts.QueueTables, except those with scan: false.
-	QueueTables int `json:"queueTables,omitempty"`
 	// BehindSince is the time since which pruning has been behind, or zero. See updateBehind.
 	BehindSince time.Time `json:"behindSince,omitzero"`
 	// UndeclaredSince is the time since which HasUndeclaredRecords has been true, or zero.
 	UndeclaredSince time.Time `json:"undeclaredSince,omitzero"`
-	// PruneJobs tracks the resource's pruning Jobs.
-	PruneJobs JobSequence `json:"pruneJobs,omitzero"`
 	// FirstScan is the first complete scan whose result the resource has seen.
 	FirstScan time.Time `json:"firstScan,omitzero"`
+
+	// These fields decide when a Job starts.
+
+	// PruneJobs tracks the resource's pruning Jobs.
+	PruneJobs JobSequence `json:"pruneJobs,omitzero"`
 	// OverdueJob is the number of the Job that answers a missed renewal deadline, or 0 if none is missed.
 	OverdueJob int64 `json:"overdueJob,omitempty"`
 }
