@@ -43,14 +43,14 @@ func (r *Reconciler) reconcileLease(ctx context.Context, s *scope) *policy.Decis
 	}
 	s.CheckPruningRole(ctx) // That role writes the leases.
 	s.ReadLeases(ctx)
-	draft := s.evaluate()
-	if draft.ReleaseLease != nil {
-		r.releaseLease(ctx, s, draft.ReleaseLease)
+	preliminary := s.evaluate()
+	if preliminary.ReleaseLease != nil {
+		r.releaseLease(ctx, s, preliminary.ReleaseLease)
 	}
-	if draft.PublishLease != nil {
-		s.publishLease(ctx, *draft.PublishLease)
+	if preliminary.PublishLease != nil {
+		s.publishLease(ctx, *preliminary.PublishLease)
 	}
-	return draft
+	return preliminary
 }
 
 func (s *scope) publishLease(ctx context.Context, claim lease.Claim) {

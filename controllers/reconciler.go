@@ -137,18 +137,19 @@ func (r *Reconciler) reconcile(statusCtx context.Context, inbox *v1alpha1.Messag
 	// The table and the lease are prerequisites of the other observations, so they are acted on first.
 	r.observeTransports(ctx, s)
 	r.reconcileSchema(ctx, s)
-	draft := r.reconcileLease(ctx, s)
-	s.InspectRecords(ctx, draft)
-	s.SampleTransports(ctx, draft)
-	active, err := r.observeCluster(ctx, s, draft)
+	// The preliminary decision lacks the facts about records and Jobs, and says what to query for them.
+	preliminary := r.reconcileLease(ctx, s)
+	s.InspectRecords(ctx, preliminary)
+	s.SampleTransports(ctx, preliminary)
+	active, err := r.observeCluster(ctx, s, preliminary)
 
 	decision := r.decide(ctx, s)
-	if claim := decision.PublishLease; claim != nil && claim.Lost.After(draft.State.LastLoss) {
+	if claim := decision.PublishLease; claim != nil && claim.Lost.After(preliminary.State.LastLoss) {
 		s.publishLease(ctx, *claim) // inbox audit must know of a loss before the status shows it.
 	}
 	if err == nil {
 		decision, err = r.reconcileJobs(ctx, s, decision, active)
-		err = errors.Join(err, r.cleanUpJobs(ctx, s, draft))
+		err = errors.Join(err, r.cleanUpJobs(ctx, s, preliminary))
 	}
 
 	s.Memory.History = decision.History

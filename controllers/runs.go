@@ -18,8 +18,8 @@ func (r *Reconciler) tracker(s *scope) jobs.Tracker {
 
 // observeCluster reads the Jobs. It must follow the sample of the table, so that the runs
 // explain every deletion that the sample shows. It sets Facts.Cluster, and returns the active run or nil.
-func (r *Reconciler) observeCluster(ctx context.Context, s *scope, draft *policy.Decision) (*jobs.Run, error) {
-	pruning, active, err := r.observePruning(ctx, s, draft.State.PruneJobs)
+func (r *Reconciler) observeCluster(ctx context.Context, s *scope, preliminary *policy.Decision) (*jobs.Run, error) {
+	pruning, active, err := r.observePruning(ctx, s, preliminary.State.PruneJobs)
 	if err != nil {
 		return nil, err
 	}
@@ -42,8 +42,8 @@ func (r *Reconciler) reconcileJobs(ctx context.Context, s *scope, d *policy.Deci
 	return d, errors.Join(stopErr, startErr)
 }
 
-// cleanUpJobs deletes old Jobs. The draft was evaluated before the Jobs were read, so its state tells which
-// results are in the stored status.
-func (r *Reconciler) cleanUpJobs(ctx context.Context, s *scope, draft *policy.Decision) error {
-	return r.tracker(s).CleanUp(ctx, draft.State.PruneJobs.Recorded, s.Facts.Cluster.Pruning.StartRejection)
+// cleanUpJobs deletes old Jobs. The preliminary decision predates the read of the Jobs, so its state tells
+// which results are in the stored status.
+func (r *Reconciler) cleanUpJobs(ctx context.Context, s *scope, preliminary *policy.Decision) error {
+	return r.tracker(s).CleanUp(ctx, preliminary.State.PruneJobs.Recorded, s.Facts.Cluster.Pruning.StartRejection)
 }

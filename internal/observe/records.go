@@ -20,12 +20,12 @@ type Memory struct {
 
 // InspectRecords samples the records, and checks the handlers' connections and the business keys that the
 // spec declares.
-func (o *Observer) InspectRecords(ctx context.Context, draft *policy.Decision) {
+func (o *Observer) InspectRecords(ctx context.Context, preliminary *policy.Decision) {
 	if o.DB == nil {
 		return
 	}
 	if o.Memory != nil && o.Facts.Database.Schema.Met {
-		o.Facts.Records.SampleFailure = logFailure(ctx, "cannot sample the table", o.sampleTable(ctx, draft.ProtectedAge()))
+		o.Facts.Records.SampleFailure = logFailure(ctx, "cannot sample the table", o.sampleTable(ctx, preliminary.ProtectedAge()))
 	}
 	o.checkHandlers(ctx)
 	o.checkBusinessKeys(ctx)
@@ -69,14 +69,14 @@ func (o *Observer) oldestCovered(ctx context.Context, table lossdetect.Ages) (*t
 
 // SampleTransports finds unknown transport names in the table, and the newest record of each covered
 // transport. The sample is empty if the table is not usable.
-func (o *Observer) SampleTransports(ctx context.Context, draft *policy.Decision) {
+func (o *Observer) SampleTransports(ctx context.Context, preliminary *policy.Decision) {
 	if o.DB == nil {
 		return
 	}
 	var found tablestats.Transports
 	if o.Facts.Database.Schema.Usable() {
-		names := tablestats.Names{Known: draft.KnownTransports(), Covered: policy.CoveredTransports(&o.Inbox.Spec)}
-		last := policy.LastRecords(draft.Status.Transports)
+		names := tablestats.Names{Known: preliminary.KnownTransports(), Covered: policy.CoveredTransports(&o.Inbox.Spec)}
+		last := policy.LastRecords(preliminary.Status.Transports)
 		names.Unseen = slices.DeleteFunc(slices.Clone(names.Covered), func(name string) bool { return !last[name].IsZero() })
 		var err error
 		if found, err = tablestats.ReadTransports(ctx, o.DB, o.Contract, o.Table, names); err != nil {

@@ -5,8 +5,9 @@ import "time"
 // behindTolerance is how much older than pruneAfter a record may be before pruning counts as behind.
 const behindTolerance = 24 * time.Hour
 
-// updateBehind records since when the covered transports have had a record that is long expired. The time
-// is part of the state, so that the alert InboxPruningBehind survives a restart of the manager.
+// updateBehind sets State.BehindSince. Pruning is behind while a covered transport has a record that expired
+// more than behindTolerance ago. The time is stored, so that the alert InboxPruningBehind survives a
+// restart of the manager.
 func (e *evaluation) updateBehind() {
 	paused := e.Spec.Suspend || e.Spec.Pruning.Suspend
 	sampled := e.facts.Records.Sample != nil

@@ -220,7 +220,7 @@ func holdNote(status *v1alpha1.RenewalStatus) string {
 	if status.HoldUntil == nil {
 		return ""
 	}
-	return fmt.Sprintf(" Deletion is on hold until %s, in case a message left a queue before it was scanned.",
+	return fmt.Sprintf(" Deletion is on hold until %s, because a message that no scan has seen may still need an old record.",
 		instantText(status.HoldUntil.Time))
 }
 

@@ -33,9 +33,10 @@ type Renewal struct {
 	// MaxAge is the shortest declared maxAge of the scanned queues. It matters only if
 	// Policy.Declared is set.
 	MaxAge time.Duration
-	// Recorded are the transports that get a "complete since", and Collected is the age from which Symfony is
-	// assumed to delete their records. See lease.Completeness.
-	Recorded  []string
+	// Recorded are the transports that write a record for every handled message. For each, a scan stores the
+	// evidence that the audit needs for the verdict not-handled. See lease.Completeness.
+	Recorded []string
+	// Collected is the age from which Symfony is assumed to delete a record that is not renewed.
 	Collected time.Duration
 	// MaxDowntime is the age up to which an unreadable message in a work queue is ignored.
 	MaxDowntime time.Duration

@@ -19,8 +19,8 @@ type Scans struct {
 	OneSnapshot bool
 }
 
-// NewScans derives the scan settings. The threshold and the interval scale with the
-// tolerated downtime, so that short windows stay short.
+// NewScans derives the scan settings from maxDowntime. Threshold and Interval are both added to the window.
+// They shrink with maxDowntime, so that a window of minutes does not grow by hours.
 func NewScans(maxDowntime time.Duration, oneSnapshot bool) Scans {
 	threshold := min(maxThreshold, maxDowntime/2)
 	interval := max(threshold*3/16, time.Second) // 2h15m by default

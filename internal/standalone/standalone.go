@@ -111,10 +111,10 @@ func gather(ctx context.Context, manifest *v1alpha1.MessagingInbox, env runconfi
 	if o.Facts.Database.Schema.Renewable { // Otherwise SchemaReady already says what is wrong.
 		o.ReadLeases(ctx)
 	}
-	draft := evaluate(o)
-	o.InspectRecords(ctx, draft)
+	preliminary := evaluate(o)
+	o.InspectRecords(ctx, preliminary)
 	if o.Facts.Leases.ReadFailure == nil { // Without the leases, the sample would not be evaluated.
-		o.SampleTransports(ctx, draft)
+		o.SampleTransports(ctx, preliminary)
 	}
 	o.FindLocks(ctx)
 	o.Facts.Probes = probeTransports(ctx, o, env)

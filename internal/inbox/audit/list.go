@@ -67,7 +67,7 @@ func (a *auditor) finding(m queuescan.Message, found records, oldest []Transport
 		disabled: slices.Contains(a.options.WithoutInbox, m.FailedIn),
 		batched:  slices.Contains(a.options.Batched, m.FailedIn),
 
-		completeSince: leases.CompleteSince(m.FailedIn), renewed: leases.Renewed(m.FailedIn, m.Source),
+		completeSince: leases.CompleteSince(m.FailedIn), renewed: leases.VouchesFor(m.FailedIn, m.Source),
 	}
 	if i := slices.IndexFunc(oldest, func(t Transport) bool { return t.Name == m.FailedIn }); i >= 0 {
 		e.oldest = oldest[i].OldestRecord

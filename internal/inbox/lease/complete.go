@@ -68,7 +68,7 @@ func (s Set) completeRows(id string, sources []queuestate.Source, state redelive
 		// Without a record from before the previous scan, Symfony's inbox may have been off since that scan.
 		inboxWasOn := hasRecord && !oldest.After(previousScan)
 		// This is false for a first scan, a late scan or a new source.
-		continuesPreviousScan := s.vouchesFor(id, transport, sources...)
+		continuesPreviousScan := s.leaseVouchesFor(id, transport, sources...)
 		if !inboxWasOn || !continuesPreviousScan {
 			// Only the present records are evidence: those from the oldest one on that cannot have expired.
 			notExpired := s.Now.Add(-c.lifetime())
@@ -104,23 +104,25 @@ func (s Set) storedSince(transport string) time.Time {
 			since = later(since, r.since)
 		}
 	}
-	if s.mayBeRestoredAfter(since) {
+	if s.showsRestoreAfter(since) {
 		since = later(since, s.Now)
 	}
 	return later(since, lost)
 }
 
-// mayBeRestoredAfter reports whether the table may have been emptied or restored after the given time.
+// showsRestoreAfter reports whether the table may have been emptied or restored after since.
 //
-// A row shows such an event if the table's files have changed since it was written, or if its scan state
-// exists twice. Every lease counts, because a restore duplicates only the leases that were written after
-// the dump. The first scan after the event moves "complete since" to the present. From then on, the rows
-// that a former writer has left behind are older than that time, and no longer count.
-func (s Set) mayBeRestoredAfter(since time.Time) bool {
+// There are two signs. TRUNCATE and a restore into a new table change the table's files, so a row names
+// other files than the table has now. A restore into the existing table leaves a lease's scan state twice.
+//
+// The rows of all leases are checked, because a restore duplicates only a lease that was written after the
+// dump. The next scan moves since to the present. A former writer's rows still show the signs after that,
+// so rows that are older than since are ignored.
+func (s Set) showsRestoreAfter(since time.Time) bool {
 	return slices.ContainsFunc(s.rows, func(r row) bool {
 		// The row that supplied since always counts, even if a clock has moved back since its write.
-		isLeftBehind := since.After(later(r.written, r.since))
-		if r.kind != kindComplete || isLeftBehind {
+		isOlder := since.After(later(r.written, r.since))
+		if r.kind != kindComplete || isOlder {
 			return false
 		}
 		filesChanged := r.node != s.FileNode
@@ -132,16 +134,16 @@ func (s Set) hasCompleteRow(transport string) bool {
 	return slices.ContainsFunc(s.rows, func(r row) bool { return r.kind == kindComplete && r.transport == RowName(transport) })
 }
 
-// Renewed reports whether some lease vouches for the records of a transport's messages in a source: its
+// VouchesFor reports whether some lease vouches for the records of a transport's messages in a source: its
 // last scan read the source, and found that the inbox records the transport.
-func (s Set) Renewed(transport string, source queuestate.Source) bool {
-	return slices.ContainsFunc(s.rows, func(r row) bool { return r.kind == kindScan && s.vouchesFor(r.lease, transport, source) })
+func (s Set) VouchesFor(transport string, source queuestate.Source) bool {
+	return slices.ContainsFunc(s.rows, func(r row) bool { return r.kind == kindScan && s.leaseVouchesFor(r.lease, transport, source) })
 }
 
-// vouchesFor reports whether the lease's last scan read all the sources, and its row for the transport has
-// not reached its deadline. It checks the clock, because an operator that is gone records no late scan.
+// leaseVouchesFor reports whether the lease's last scan read all the sources, and its row for the transport
+// has not reached its deadline. It checks the clock, because an operator that is gone records no late scan.
 // Without a source, it is false.
-func (s Set) vouchesFor(id, transport string, sources ...queuestate.Source) bool {
+func (s Set) leaseVouchesFor(id, transport string, sources ...queuestate.Source) bool {
 	missedSource := slices.ContainsFunc(sources, func(source queuestate.Source) bool { return !s.Scanned(id, source) })
 	if len(sources) == 0 || missedSource {
 		return false

@@ -167,7 +167,7 @@ func TestCompleteSince_MovesForward(t *testing.T) {
 		test.event(i)
 		i.Now = i.Now.Add(time.Hour)
 		must.Equal(t, i.CompleteSince("async").Sub(installed), test.since, name)
-		must.Equal(t, i.Renewed("async", queuestate.ParseSource(failedTable)), test.renewed, name)
+		must.Equal(t, i.VouchesFor("async", queuestate.ParseSource(failedTable)), test.renewed, name)
 	}
 }
 
@@ -198,11 +198,11 @@ func TestRenewed_NeedsScanThatFoundRecord(t *testing.T) {
 	i.oldest = map[string]time.Time{}
 	i.scanAfter(0)
 	i.scanAfter(day)
-	must.Equal(t, i.Renewed("async", source), false, "while the inbox is off")
+	must.Equal(t, i.VouchesFor("async", source), false, "while the inbox is off")
 
 	i.oldest["async"] = i.Now.Add(time.Hour)
 	i.scanAfter(day)
-	must.Equal(t, i.Renewed("async", source), true, "after the first record")
+	must.Equal(t, i.VouchesFor("async", source), true, "after the first record")
 }
 
 func TestCompleteSince_NoticesRestoreBesideTrial(t *testing.T) {
