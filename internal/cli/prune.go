@@ -102,7 +102,7 @@ func outcomeText(out stream, report pruner.Report) string {
 	message := out.clean(strings.TrimSuffix(report.Message, "."))
 	switch {
 	case report.Result != pruner.ResultDone:
-		return fmt.Sprintf("%s (%s)", out.Bad(string(report.Result)), report.Reason)
+		return fmt.Sprintf("%s (%s)", out.Bad(report.Result), report.Reason)
 	case scanError(runner.ScanResult(report.Scan)) != nil:
 		return out.Bad("Incomplete:") + " " + message
 	case lateError(report.Scan) != nil:

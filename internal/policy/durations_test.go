@@ -65,8 +65,8 @@ func TestPruneAfter_IsLongestAgeWithOrWithoutPeriod(t *testing.T) {
 			w.facts.Probes = []queuestate.Result{seen("orders", queuestate.Observation{Oldest: new(start.Add(-200 * hour))})}
 		}, 200},
 	} {
-		for period, least := range map[string]time.Duration{"": 194, "period: 168h, ": 168} {
-			w := newWorld(t, "retention: {"+period+"applicationPeriod: 200h, marginPercent: 0}\n  "+
+		for period, least := range map[string]time.Duration{"": 194, "period: 168h,": 168} {
+			w := newWorld(t, "retention: {"+period+" applicationPeriod: 200h, marginPercent: 0}\n  "+
 				"transports: [{name: orders, type: redis, redelivery: {window: 1h}}]")
 			test.edit(w)
 			must.Equal(t, w.step().Status.Retention.PruneAfter.Duration, max(test.want, least)*hour, name, period)
