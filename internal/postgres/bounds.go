@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/tls"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -17,6 +18,7 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgproto3"
 
 	"github.com/messaginginbox/operator/internal/egress"
 )
@@ -53,21 +55,41 @@ const (
 // applyEgressLimits applies the egress policy and the response limits to a connection.
 func applyEgressLimits(config *pgconn.Config, dialer egress.Dialer, limits Limits) {
 	config.LookupFunc = dialer.Lookup
-	config.DialFunc = dialer.DialResolved
-	config.AfterNetConnect = func(_ context.Context, _ *pgconn.Config, conn net.Conn) (net.Conn, error) {
+	config.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := dialer.DialResolved(ctx, network, address)
+		if err != nil {
+			return nil, err
+		}
 		return newBoundedConn(conn, limits), nil
 	}
+	config.BuildFrontend = buildFrontend
 	// Discard notifications. Without a handler, pgx would buffer them without limit.
 	config.OnNotification = func(*pgconn.PgConn, *pgconn.Notification) {}
 }
 
-// boundedConn parses the server's message stream to enforce Limits and to redact errors before pgx
-// sees them. After a violation, every read fails with the same error.
+// buildFrontend puts the parser between TLS and pgx. Wrapping the TLS connection instead would hide
+// the server's certificate from pgx, which needs it for channel binding.
+func buildFrontend(decrypted io.Reader, conn io.Writer) *pgproto3.Frontend {
+	socket := conn
+	if encrypted, isTLS := conn.(*tls.Conn); isTLS {
+		socket = encrypted.NetConn()
+	}
+	bounded, ok := socket.(*boundedConn)
+	if !ok {
+		panic("postgres: the connection was not dialed by applyEgressLimits")
+	}
+	return pgproto3.NewFrontend(bounded.parse(decrypted), conn)
+}
+
+// boundedConn enforces Limits on one connection. As the socket below TLS, it sees every command and
+// the closing of the connection. Its parser, above TLS, checks the server's messages and redacts
+// errors before pgx sees them. After a violation, every read fails with the same error.
 type boundedConn struct {
 	net.Conn
 	limits Limits
 
-	readMu    sync.Mutex // guards this group; pgx may drain a connection during another read
+	// Only the parser uses this group.
+	loggedIn  bool
 	in        *bufio.Reader
 	kind      byte            // type of the current message; 0 before the first
 	remaining int64           // unread bytes of the current message, including its header
@@ -75,11 +97,12 @@ type boundedConn struct {
 	pending   []byte          // inspected bytes not yet returned
 	names     map[string]bool // names of the reported parameters
 	size      int64           // estimated memory use of the current response
-	slot      *egress.Slot
 
-	// Write uses these fields concurrently with pgx's background reader.
-	loggedIn    atomic.Bool
-	commandSent atomic.Bool // a command was sent since the last message
+	// The socket shares this group with the parser, and pgx uses it from several goroutines.
+	slot        *egress.Slot
+	idle        atomic.Bool  // the last response is complete, and no command was sent since
+	commandSent atomic.Bool  // a command was sent since the last message
+	unparsed    atomic.Int64 // bytes received since the parser last ran
 
 	errMu sync.Mutex // protects err, which the timer can set at any time
 	err   error
@@ -88,7 +111,7 @@ type boundedConn struct {
 
 func newBoundedConn(conn net.Conn, limits Limits) *boundedConn {
 	c := &boundedConn{
-		Conn: conn, in: bufio.NewReader(conn), limits: limits.withDefaults(),
+		Conn: conn, limits: limits.withDefaults(),
 		names: map[string]bool{}, slot: largeResponses.NewSlot(),
 	}
 	if limits.ResponseTimeout > 0 {
@@ -98,9 +121,10 @@ func newBoundedConn(conn net.Conn, limits Limits) *boundedConn {
 	return c
 }
 
-// Write sends a command and restarts the size and time limits for its response.
+// Write sends a command and restarts the size and time limits for its response. A write during a
+// response restarts nothing, because a server can provoke one with a TLS key update.
 func (c *boundedConn) Write(p []byte) (int, error) {
-	if c.loggedIn.Load() {
+	if c.idle.Swap(false) {
 		c.commandSent.Store(true)
 		if c.timer != nil {
 			c.timer.Reset(c.limits.ResponseTimeout)
@@ -109,22 +133,45 @@ func (c *boundedConn) Write(p []byte) (int, error) {
 	return c.Conn.Write(p)
 }
 
-// Read returns the server's messages with errors redacted. It fails as soon as a limit is exceeded.
+// Read limits the reads that bypass the parser: pgx buffers the server's data during a slow write,
+// and drains a connection before closing it.
 func (c *boundedConn) Read(p []byte) (int, error) {
-	c.readMu.Lock()
-	defer c.readMu.Unlock()
+	if limit := c.limits.MaxResponse; limit > 0 && c.unparsed.Load() > limit {
+		c.fail(egress.TooLarge(limit))
+	}
 	if err := c.failure(); err != nil {
 		return 0, err
 	}
-	n, err := c.read(p)
+	n, err := c.Conn.Read(p)
+	c.unparsed.Add(int64(n))
+	return n, err
+}
+
+// parse returns the parser for the connection's decrypted stream.
+func (c *boundedConn) parse(decrypted io.Reader) io.Reader {
+	c.in = bufio.NewReader(decrypted)
+	return parser{conn: c}
+}
+
+// parser is the side of a boundedConn from which pgx reads messages.
+type parser struct{ conn *boundedConn }
+
+// Read returns the server's messages with errors redacted. It fails as soon as a limit is exceeded.
+func (r parser) Read(p []byte) (int, error) {
+	c := r.conn
+	c.unparsed.Store(0)
+	if err := c.failure(); err != nil {
+		return 0, err
+	}
+	n, err := c.readMessage(p)
 	if _, isViolation := errors.AsType[*egress.ResponseError](err); isViolation {
 		c.fail(err)
 	}
 	return n, cmp.Or(c.failure(), err)
 }
 
-// read returns part of one message. It can resume after a read deadline.
-func (c *boundedConn) read(p []byte) (int, error) {
+// readMessage returns part of one message. It can resume after a read deadline.
+func (c *boundedConn) readMessage(p []byte) (int, error) {
 	if len(c.pending) == 0 && c.remaining == 0 {
 		if err := c.peekHeader(); err != nil {
 			return 0, err
@@ -199,7 +246,7 @@ func (c *boundedConn) peekHeader() error {
 
 func (c *boundedConn) allowedTypes() string {
 	switch {
-	case c.loggedIn.Load():
+	case c.loggedIn:
 		return messageTypes
 	case c.kind != 0:
 		return loginTypes
@@ -216,7 +263,7 @@ func (c *boundedConn) beginMessage(kind byte, length int64) error {
 	maxMessage := c.limits.MaxMessage
 	maxResponse := c.limits.MaxResponse
 	switch {
-	case !c.loggedIn.Load():
+	case !c.loggedIn:
 		maxMessage = maxLogin
 		maxResponse = maxLogin
 	case kind == 'S':
@@ -247,11 +294,12 @@ func (c *boundedConn) beginMessage(kind byte, length int64) error {
 	c.kind = kind
 	c.remaining = length + 1
 	if kind == 'Z' {
-		c.loggedIn.Store(true)
+		c.loggedIn = true
 		c.slot.Release()
 		if c.timer != nil {
 			c.timer.Stop()
 		}
+		c.idle.Store(true)
 	}
 	return nil
 }
@@ -263,7 +311,7 @@ func (c *boundedConn) inspect(message []byte) ([]byte, error) {
 	case 'R':
 		return message, checkLogin(body)
 	case errorResponse:
-		return redactErrorResponse(body, c.loggedIn.Load())
+		return redactErrorResponse(body, c.loggedIn)
 	}
 	name, _, _ := bytes.Cut(body, []byte{0})
 	c.names[string(name)] = true

@@ -6,22 +6,24 @@ import (
 	"io"
 	"math/rand/v2"
 	"net"
+	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"github.com/messaginginbox/operator/internal/egress"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-// pgx reads in the background during a slow write. This test relies on the race detector.
+// pgx can write while it reads. This test relies on the race detector.
 func TestBoundedConn_WritesDuringRead(t *testing.T) {
 	const messages = 1000
 	login, parameter := []byte("R\x00\x00\x00\x08\x00\x00\x00\x00Z\x00\x00\x00\x05I"), []byte("S\x00\x00\x00\x08a\x00b\x00")
 	client, server := net.Pipe()
 	conn := newBoundedConn(client, Limits{})
+	parsed := conn.parse(conn)
 	var group sync.WaitGroup
 	group.Go(func() { _, _ = io.Copy(io.Discard, server) })
 	group.Go(func() {
@@ -30,53 +32,55 @@ func TestBoundedConn_WritesDuringRead(t *testing.T) {
 			_, _ = server.Write(parameter)
 		}
 	})
-	must.Get(io.ReadFull(conn, make([]byte, len(login)))).Or(t)
+	must.Get(io.ReadFull(parsed, make([]byte, len(login)))).Or(t)
 	group.Go(func() {
 		for range messages {
 			_, _ = conn.Write([]byte("command"))
 		}
 	})
-	must.Get(io.ReadFull(conn, make([]byte, messages*len(parameter)))).Or(t)
+	must.Get(io.ReadFull(parsed, make([]byte, messages*len(parameter)))).Or(t)
 	must.Succeed(t, conn.Close())
 	group.Wait()
 }
 
-// pgx drains an abandoned connection while a background read may still be running.
-func TestBoundedConn_AllowsConcurrentReads(t *testing.T) {
-	stream := []byte("R\x00\x00\x00\x08\x00\x00\x00\x00Z\x00\x00\x00\x05I")
-	for range 1000 {
-		stream = append(stream, "C\x00\x00\x00\x0dDELETE 1\x00"...)
+// pgx reads without the parser during a slow write, and when it drains an abandoned connection.
+func TestBoundedConn_LimitsUnparsedReads(t *testing.T) {
+	server := &chunkedConn{stream: make([]byte, 1<<20), random: rand.New(rand.NewPCG(1, 1))}
+	_, err := io.Copy(io.Discard, newBoundedConn(server, Limits{MaxResponse: 1 << 10}))
+	must.Fail(t, err, egress.TooLarge(1<<10).Error())
+}
+
+// A server can provoke a write at any time with a TLS key update.
+func TestBoundedConn_KeepsLimitAfterWriteDuringResponse(t *testing.T) {
+	const login, row = "R\x00\x00\x00\x08\x00\x00\x00\x00Z\x00\x00\x00\x05I", "D\x00\x00\x00\x06\x00\x00"
+	conn := newBoundedConn(&chunkedConn{}, Limits{MaxResponse: 2 * rowOverhead})
+	messages := conn.parse(strings.NewReader(login + row + row))
+	for _, message := range []string{login, row} {
+		must.Get(io.ReadFull(messages, make([]byte, len(message)))).Or(t)
+		must.Get(conn.Write([]byte("data"))).Or(t)
 	}
-	conn := newBoundedConn(&chunkedConn{stream: stream, random: rand.New(rand.NewPCG(1, 1))}, Limits{})
-	var (
-		readers sync.WaitGroup
-		total   atomic.Int64
-	)
-	for range 2 {
-		readers.Go(func() {
-			n, err := io.Copy(io.Discard, conn)
-			total.Add(n)
-			if err != nil {
-				t.Error(err)
-			}
-		})
-	}
-	readers.Wait()
-	must.Equal(t, total.Load(), int64(len(stream)), "bytes")
+	must.Get(io.ReadAll(messages)).Fails(t, egress.TooLarge(2*rowOverhead).Error())
+}
+
+// parseUnencrypted returns the parser of a connection without TLS.
+func parseUnencrypted(server net.Conn) io.Reader {
+	conn := newBoundedConn(server, Limits{})
+	return conn.parse(conn)
 }
 
 func TestBoundedConn_TimesOutWithoutResponse(t *testing.T) {
 	login := []byte("R\x00\x00\x00\x08\x00\x00\x00\x00Z\x00\x00\x00\x05I")
 	client, server := net.Pipe()
 	conn := newBoundedConn(client, Limits{ResponseTimeout: 50 * time.Millisecond})
+	parsed := conn.parse(conn)
 	must.Cleanup(t, conn.Close)
 	go func() {
 		_, _ = server.Write(login)
 		_, _ = io.Copy(io.Discard, server)
 	}()
-	must.Get(io.ReadFull(conn, make([]byte, len(login)))).Or(t)
+	must.Get(io.ReadFull(parsed, make([]byte, len(login)))).Or(t)
 	must.Get(conn.Write([]byte("command"))).Or(t)
-	must.Get(conn.Read(make([]byte, 1))).Fails(t, "did not answer within 50ms")
+	must.Get(parsed.Read(make([]byte, 1))).Fails(t, "did not answer within 50ms")
 }
 
 // chunkedConn is a connection whose bytes arrive in pieces of random length.
@@ -85,6 +89,8 @@ type chunkedConn struct {
 	stream []byte
 	random *rand.Rand
 }
+
+func (*chunkedConn) Write(p []byte) (int, error) { return len(p), nil }
 
 func (c *chunkedConn) Read(p []byte) (int, error) {
 	if len(c.stream) == 0 {
@@ -101,7 +107,7 @@ func TestBoundedConn_RedactsSplitMessages(t *testing.T) {
 	for seed := range uint64(3000) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		sent, want := randomStream(t, random)
-		got := readInChunks(t, newBoundedConn(&chunkedConn{stream: sent, random: random}, Limits{}), random)
+		got := readInChunks(t, parseUnencrypted(&chunkedConn{stream: sent, random: random}), random)
 		if !bytes.Equal(got, want) {
 			t.Fatalf("seed %d: got\n%q\nwant\n%q", seed, got, want)
 		}
@@ -116,7 +122,7 @@ func TestBoundedConn_ShowsMessageOnlyAfterLogin(t *testing.T) {
 	const accepted, ready = "R\x00\x00\x00\x08\x00\x00\x00\x00", "Z\x00\x00\x00\x05I"
 	for before, shown := range map[string]bool{"": false, accepted: false, accepted + ready: true} {
 		server := &chunkedConn{stream: []byte(before + failure), random: rand.New(rand.NewPCG(1, 1))}
-		got := must.Get(io.ReadAll(newBoundedConn(server, Limits{}))).Or(t)
+		got := must.Get(io.ReadAll(parseUnencrypted(server))).Or(t)
 		if !bytes.Contains(got, []byte("XX000")) || bytes.Contains(got, []byte("hunter2")) != shown {
 			t.Errorf("after %q: got %q", before, got)
 		}
@@ -188,7 +194,7 @@ func TestBoundedConn_ResumesAfterDeadline(t *testing.T) {
 	stream := []byte("R\x00\x00\x00\x08\x00\x00\x00\x00Z\x00\x00\x00\x05I")
 	for split := range stream {
 		server := &chunkedConn{stream: stream[:split], random: rand.New(rand.NewPCG(1, 1))}
-		conn := newBoundedConn(server, Limits{})
+		conn := parseUnencrypted(server)
 		first := must.Get(io.ReadAll(conn)).Or(t) // ends with an error from the server's side
 		server.stream = stream[split:]
 		must.Equal(t, string(first)+string(must.Get(io.ReadAll(conn)).Or(t)), string(stream), "split at", split)

@@ -122,6 +122,9 @@ func classify(err error) errclass.Failure {
 	case strings.Contains(err.Error(), "require_auth check failed"):
 		return waitingOnUser(errclass.ReasonAuthenticationFailed, "the server's authentication method is not allowed "+
 			"with spec.database.host or by require_auth: use scram-sha-256 in pg_hba.conf")
+	case strings.Contains(err.Error(), "channel binding required"):
+		return waitingOnUser(errclass.ReasonAuthenticationFailed, "the server does not offer channel binding, which "+
+			"the URL's channel_binding requires: use TLS and scram-sha-256 on the server")
 	case strings.Contains(err.Error(), "ValidateConnect failed"):
 		return waitingOnUser(errclass.ReasonReadOnly, "no host in the URL satisfies target_session_attrs: "+
 			"check the hosts, or wait for the failover to end")

@@ -90,7 +90,7 @@ func (c *Config) server() string {
 // unrelated to the users' databases.
 var defaultSettings = map[string]string{
 	"password": "", "passfile": "", "sslmode": "prefer", "sslcert": "", "sslkey": "", "sslrootcert": "",
-	"sslpassword": "", "sslcertmode": "allow", "sslsni": "1", "sslnegotiation": "", "channel_binding": "",
+	"sslpassword": "", "sslcertmode": "allow", "sslsni": "1", "sslnegotiation": "", "channel_binding": "prefer",
 	"require_auth": "", "target_session_attrs": "any", "connect_timeout": "0",
 }
 
@@ -176,13 +176,10 @@ func (s Settings) applyTLS(options Options) error {
 	if s["sslmode"] == "disable" && (options.CA != nil || options.Client != nil) {
 		return invalid("sslmode=disable leaves the referenced certificates unused: remove it from the URL")
 	}
-	// Channel binding cannot work, because boundedConn hides the TLS connection from pgx. Use
-	// verify-full instead, which also prevents man-in-the-middle attacks. As in libpq,
-	// sslrootcert=system implies verify-full too.
-	if s["sslrootcert"] == "system" || s["channel_binding"] == "require" {
+	// As in libpq, sslrootcert=system implies verify-full.
+	if s["sslrootcert"] == "system" {
 		atLeast("verify-full")
 	}
-	delete(s, "channel_binding")
 	if options.CA != nil {
 		atLeast("verify-ca")
 		delete(s, "sslrootcert")

@@ -5,6 +5,9 @@ import (
 	"time"
 )
 
+// LargeResponses returns the number of reserved response slots.
+func LargeResponses() int { return largeResponses.Len() }
+
 // Watched reports whether Watch is running.
 func (p *Pools) Watched() bool {
 	p.mu.Lock()

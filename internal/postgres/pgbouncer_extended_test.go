@@ -77,3 +77,12 @@ func TestConnect_ThroughPgBouncer(t *testing.T) {
 		})
 	}
 }
+
+func TestConnect_ThroughPgBouncerWithTLS(t *testing.T) {
+	t.Parallel()
+	pooler := pgbouncer.Run(t, pgtest.Shared(t), pgbouncer.Options{Mode: pgbouncer.Transaction, TLS: true})
+	for _, mode := range []string{"prefer", "require"} {
+		config := connect.Config(t, withOption(t, pooler.URL("postgres"), "sslmode", mode))
+		must.Succeed(t, connect.Limited(t, config, postgres.Limits{}).Ping(t.Context()))
+	}
+}

@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/messaginginbox/operator/test/support/certificates"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/support/process"
@@ -32,6 +33,8 @@ type Options struct {
 	Mode string
 	// PoolSize is the number of server connections per database and user. The default is 20.
 	PoolSize int
+	// TLS makes the pooler require TLS from its clients, with a self-signed certificate.
+	TLS bool
 }
 
 // Pooler is a running PgBouncer.
@@ -67,8 +70,9 @@ func Run(t testing.TB, server *pgtest.Server, o Options) *Pooler {
 	command := exec.CommandContext(context.Background(), binary, filepath.Join(dir, "pgbouncer.ini")) // #nosec G204 -- a test tool
 	command.Dir = dir
 	account := must.Get(process.Unprivileged("nobody")).Or(t)
-	for _, path := range []string{dir, filepath.Join(dir, "users.txt"), filepath.Join(dir, "pgbouncer.ini")} {
-		must.Succeed(t, account.Own(path))
+	must.Succeed(t, account.Own(dir))
+	for _, file := range must.Get(os.ReadDir(dir)).Or(t) {
+		must.Succeed(t, account.Own(filepath.Join(dir, file.Name())))
 	}
 	command.SysProcAttr = account.Attributes(syscall.SIGKILL)
 	running := must.Get(process.Start(command, "pgbouncer")).Or(t)
@@ -106,6 +110,12 @@ func writeConfiguration(t testing.TB, p *Pooler, o Options) string {
 		"default_pool_size = " + strconv.Itoa(o.PoolSize),
 		"",
 	}, "\n")
+	if o.TLS {
+		certificate := must.Get(certificates.SelfSigned(host)).Or(t)
+		must.Get(certificate.WriteTo(dir)).Or(t)
+		configuration += fmt.Sprintf("client_tls_sslmode = require\nclient_tls_cert_file = %s\nclient_tls_key_file = %s\n",
+			certificates.CertificateFile, certificates.KeyFile)
+	}
 	for name, content := range map[string]string{"users.txt": users, "pgbouncer.ini": configuration} {
 		must.Succeed(t, os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600))
 	}
