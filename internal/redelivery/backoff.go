@@ -1,6 +1,9 @@
 package redelivery
 
-import "time"
+import (
+	"math"
+	"time"
+)
 
 // backoff models the worst case of Symfony's MultiplierRetryStrategy, with maximum jitter.
 type backoff struct {
@@ -30,30 +33,32 @@ func (b backoff) total(retries int64) Setting {
 
 func (b backoff) sum(retries int64) time.Duration {
 	var sum time.Duration
-	base := milliseconds{whole: b.delay}
 	step := int64(1)
-	growth := b.multiplier // multiplier^step
 	for done := int64(0); done < retries && sum < overflow; {
-		delay := b.longest(base)
+		count := min(step, retries-done)
+		delay := b.longest(done + count - 1)
 		if b.staysAt(delay) {
 			return add(sum, multiply(b.effectiveDelay(delay), retries-done))
 		}
-		count := min(step, retries-done)
 		sum = add(sum, multiply(b.effectiveDelay(delay), count))
 		done += count
 		if done >= summedExactly*step {
 			step *= 2
-			growth = growth.squared()
 		}
-		base = base.times(growth)
 	}
 	return sum
 }
 
-// longest returns base plus maximum jitter, capped at the limit, in milliseconds.
-func (b backoff) longest(base milliseconds) uint64 {
-	base = base.asFloat()
-	delay := base.roundedUp() + base.times(b.jitter).asFloat().whole
+// tooLong caps a delay in milliseconds. It is far above any time.Duration, but safe to round up.
+const tooLong = 1 << 61
+
+// longest returns the delay of a retry with maximum jitter, capped at the limit, in milliseconds.
+// The first retry is 0. It computes with floats, as Symfony does.
+func (b backoff) longest(retry int64) uint64 {
+	growth := math.Pow(b.multiplier.float(), float64(retry))
+	base := min(float64(b.delay)*growth, tooLong)
+	jitter := min(base*b.jitter.float(), tooLong)
+	delay := uint64(math.Ceil(base) + math.Floor(jitter))
 	if b.limit > 0 {
 		return min(delay, b.limit)
 	}

@@ -30,8 +30,8 @@
 //
 // [Require] returns the largest window that counts, as defined below. A window is unbounded if it
 // depends on an undeclared value, if its failure transports form a cycle, or if it overflows
-// time.Duration (292 years). An unbounded window lists the fields to fix. All functions are pure,
-// use integer arithmetic and round windows up, so a window is never too short.
+// time.Duration (292 years). An unbounded window lists the fields to fix. All functions are pure
+// and round windows up. Retry delays are computed with floats, as in Symfony, and all else with integers.
 //
 // A window counts if the inbox covers its transport. It also counts if the transport has a failure
 // transport, because a redispatch sends a failed message to all transports of its route again.

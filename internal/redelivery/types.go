@@ -69,6 +69,8 @@ type Ratio int64
 // One is the ratio 1.
 const One Ratio = 1_000_000_000
 
+func (r Ratio) float() float64 { return float64(r) / float64(One) }
+
 // RetryStrategy is a transport's retry_strategy. Unset fields use Symfony's defaults.
 type RetryStrategy struct {
 	// Service is the id of a retry strategy service, or empty. A service is opaque: only MaxTotal
