@@ -143,8 +143,8 @@ func (p RenewalPolicy) recordScan(previous ScanState, scan Scan) ScanState {
 	if clockSetBack(previous, scan) {
 		// Times in the future would keep their effect until the clock had caught up.
 		next.Gaps = slices.DeleteFunc(next.Gaps, func(g Gap) bool { return g.End.After(scan.End) })
-		next.LastUnreadable = earlier(next.LastUnreadable, scan.Start)
-		next.LastLate = earlier(next.LastLate, scan.Start)
+		next.LastUnreadable = Earlier(next.LastUnreadable, scan.Start)
+		next.LastLate = Earlier(next.LastLate, scan.Start)
 		return next
 	}
 
@@ -208,7 +208,7 @@ func (p RenewalPolicy) holdLength(state ScanState) time.Duration {
 func (p RenewalPolicy) pendingHold(previous ScanState, scan Scan) time.Time {
 	newlySuspended := p.snapshotSuspended(previous, scan) && previous.LastIgnored.IsZero()
 	if newlySuspended && !previous.HoldUntil.IsZero() {
-		return later(previous.HoldUntil, scan.End.Add(p.WithoutSnapshot().Hold))
+		return Later(previous.HoldUntil, scan.End.Add(p.WithoutSnapshot().Hold))
 	}
 	return previous.HoldUntil
 }
@@ -233,7 +233,7 @@ func (p RenewalPolicy) safeCutoff(state ScanState, scan Scan) time.Time {
 	// Declared, because the record of a message without a readable id is never renewed.
 	limit := scan.Start.Add(-max(p.Lag, p.Declared))
 	if state.HoldUntil.IsZero() {
-		return earlier(limit, p.oldestRequired(state))
+		return Earlier(limit, p.oldestRequired(state))
 	}
 
 	// During a hold, the cutoff advances only if the declared maxAge bounds the window without renewal.
@@ -241,7 +241,7 @@ func (p RenewalPolicy) safeCutoff(state ScanState, scan Scan) time.Time {
 	if p.Declared > 0 && !maxAgeContradicted {
 		return limit
 	}
-	return earlier(limit, state.SafeCutoff)
+	return Earlier(limit, state.SafeCutoff)
 }
 
 // lastIgnored returns the new LastIgnored while the snapshot is suspended. The zero time ends the
@@ -250,7 +250,7 @@ func (p RenewalPolicy) lastIgnored(state ScanState, scan Scan) time.Time {
 	if scan.bypassesSnapshot() {
 		return scan.Start
 	}
-	last := earlier(state.LastIgnored, scan.Start) // The clock may have been set back.
+	last := Earlier(state.LastIgnored, scan.Start) // The clock may have been set back.
 	if state.HoldUntil.IsZero() && last.Before(p.earliestDeparture(state)) {
 		return time.Time{}
 	}
@@ -284,7 +284,7 @@ func (p RenewalPolicy) oldestRequired(state ScanState) time.Time {
 	seen := left.Add(-p.Interval)
 	for _, g := range state.Gaps {
 		if g.End.After(left) {
-			seen = earlier(seen, later(g.Start, left.Add(-g.Length)))
+			seen = Earlier(seen, Later(g.Start, left.Add(-g.Length)))
 		}
 	}
 	return seen.Add(-p.Threshold)
@@ -312,7 +312,7 @@ func limitGaps(gaps []Gap) []Gap {
 // garbage collection cannot delete a needed record. It does not cover messages that left their
 // queue before the first scan or before a late one. state.LastScan must be set.
 func (p RenewalPolicy) Deadline(state ScanState, applicationPeriod time.Duration) time.Time {
-	collected := later(p.oldestRequired(state), state.LastLate.Add(-p.Threshold)).Add(applicationPeriod)
+	collected := Later(p.oldestRequired(state), state.LastLate.Add(-p.Threshold)).Add(applicationPeriod)
 
 	// A scan that ends a gap does not move oldestRequired past that gap until Hold has passed. Until
 	// then, and for one more scan, a record can be as old as both that gap and an earlier one.
@@ -324,17 +324,19 @@ func (p RenewalPolicy) Deadline(state ScanState, applicationPeriod time.Duration
 		}
 	}
 	longestGap := applicationPeriod - p.Threshold - earlierGap - p.Hold - p.Interval
-	return earlier(collected, state.LastScan.Add(max(p.Interval, longestGap)))
+	return Earlier(collected, state.LastScan.Add(max(p.Interval, longestGap)))
 }
 
-func earlier(a, b time.Time) time.Time {
+// Earlier returns the earlier of two times.
+func Earlier(a, b time.Time) time.Time {
 	if a.Before(b) {
 		return a
 	}
 	return b
 }
 
-func later(a, b time.Time) time.Time {
+// Later returns the later of two times.
+func Later(a, b time.Time) time.Time {
 	if a.After(b) {
 		return a
 	}

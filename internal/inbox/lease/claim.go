@@ -3,6 +3,8 @@ package lease
 import (
 	"slices"
 	"time"
+
+	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
 // Claim is the part of a lease that the manager or inbox prune publishes.
@@ -91,7 +93,7 @@ func (s Set) claimRows(c Claim, transport string) (stored []row, wanted row) {
 	stored = slices.DeleteFunc(s.rowsOf(c.ID, kindClaim), func(r row) bool { return r.transport != wanted.transport })
 	duplicated := len(stored) > 1
 	for _, r := range stored {
-		wanted.lost = later(wanted.lost, r.lost)
+		wanted.lost = redelivery.Later(wanted.lost, r.lost)
 		if keep, until := s.keepsRetention(c, r, duplicated); keep && r.retention > wanted.retention {
 			wanted.retention = r.retention
 			wanted.until = until

@@ -72,7 +72,7 @@ func (s Set) completeRows(id string, sources []queuestate.Source, state redelive
 		if !inboxWasOn || !continuesPreviousScan {
 			// Only the present records are evidence: those from the oldest one on that cannot have expired.
 			notExpired := s.Now.Add(-c.lifetime())
-			next.since = later(next.since, later(oldest, notExpired))
+			next.since = redelivery.Later(next.since, redelivery.Later(oldest, notExpired))
 		}
 		rows = append(rows, next)
 	}
@@ -98,16 +98,16 @@ func (s Set) storedSince(transport string) time.Time {
 	var since, lost time.Time
 	useOtherTransports := !s.hasCompleteRow(transport)
 	for _, r := range s.rows {
-		lost = later(lost, r.lost)
+		lost = redelivery.Later(lost, r.lost)
 		counts := useOtherTransports || r.transport == RowName(transport)
 		if r.kind == kindComplete && counts {
-			since = later(since, r.since)
+			since = redelivery.Later(since, r.since)
 		}
 	}
 	if s.showsRestoreAfter(since) {
-		since = later(since, s.Now)
+		since = redelivery.Later(since, s.Now)
 	}
-	return later(since, lost)
+	return redelivery.Later(since, lost)
 }
 
 // showsRestoreAfter reports whether the table may have been emptied or restored after since.
@@ -121,7 +121,7 @@ func (s Set) storedSince(transport string) time.Time {
 func (s Set) showsRestoreAfter(since time.Time) bool {
 	return slices.ContainsFunc(s.rows, func(r row) bool {
 		// The row that supplied since always counts, even if a clock has moved back since its write.
-		isOlder := since.After(later(r.written, r.since))
+		isOlder := since.After(redelivery.Later(r.written, r.since))
 		if r.kind != kindComplete || isOlder {
 			return false
 		}

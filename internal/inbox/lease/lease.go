@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/internal/broker/queuestate"
+	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
 // TransportName is the reserved transport name of lease rows.
@@ -131,7 +132,7 @@ func (s Set) Retention(id string) (longest time.Duration) {
 func (s Set) LastScan(source queuestate.Source) (latest time.Time) {
 	for _, r := range s.rows {
 		if r.kind == kindScan && s.Scanned(r.lease, source) {
-			latest = later(latest, r.last)
+			latest = redelivery.Later(latest, r.last)
 		}
 	}
 	return latest

@@ -34,8 +34,8 @@ func (s Set) storedScan(id string) storedScan {
 	state := &stored.state
 	for _, r := range rows {
 		// Sources and unreadable or ignored messages count from every write.
-		state.LastUnreadable = later(state.LastUnreadable, r.unreadable)
-		state.LastIgnored = later(state.LastIgnored, r.ignored)
+		state.LastUnreadable = redelivery.Later(state.LastUnreadable, r.unreadable)
+		state.LastIgnored = redelivery.Later(state.LastIgnored, r.ignored)
 		if r.kind == kindSource {
 			stored.sources = append(stored.sources, r.source())
 		}
@@ -153,10 +153,3 @@ func sourceRow(source queuestate.Source) row {
 }
 
 func (r row) source() string { return r.table + r.elsewhere }
-
-func later(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
-}

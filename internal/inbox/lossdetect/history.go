@@ -2,6 +2,8 @@ package lossdetect
 
 import (
 	"time"
+
+	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
 // Thresholds for comparing samples.
@@ -199,10 +201,10 @@ func (h *History) AfterDrop(now time.Time, protected time.Duration) *History {
 	next := *h
 	from := now.Add(-protected)
 	if h.Oldest != nil {
-		from = later(from, *h.Oldest)
+		from = redelivery.Later(from, *h.Oldest)
 	}
 	if h.Lost != nil {
-		from = earlier(from, h.Lost.From)
+		from = redelivery.Earlier(from, h.Lost.From)
 	}
 	next.Lost = newLoss(now, from, now, CauseDropped)
 	return &next

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
 // Cause is the likely cause of a loss, inferred from the catalog. It plays no part
@@ -65,8 +67,9 @@ func openLoss(history *History, sample Sample) *Loss {
 		return open
 	case open != nil:
 		// Limit From, which would otherwise never advance for a table that is emptied every night.
-		found.From = earlier(later(open.From, sample.Clock.Add(-sample.Protected).Truncate(time.Second)), found.From)
-		found.To = later(open.To, found.To)
+		oldestProtected := sample.Clock.Add(-sample.Protected).Truncate(time.Second)
+		found.From = redelivery.Earlier(redelivery.Later(open.From, oldestProtected), found.From)
+		found.To = redelivery.Later(open.To, found.To)
 	}
 	return found
 }
@@ -148,7 +151,7 @@ func mustBePresent(history *History, sample Sample, record Checked) bool {
 func oldestProtected(history *History, sample Sample) time.Time {
 	first := sample.Clock.Add(-sample.Protected)
 	if history.Oldest != nil {
-		return later(first, *history.Oldest)
+		return redelivery.Later(first, *history.Oldest)
 	}
 	return first
 }
@@ -164,20 +167,6 @@ func causeOf(history *History, sample Sample) Cause {
 	default:
 		return CauseDeleted
 	}
-}
-
-func earlier(a, b time.Time) time.Time {
-	if a.Before(b) {
-		return a
-	}
-	return b
-}
-
-func later(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
 }
 
 // Cutoff describes the records that a pruning run may have deleted: those of Transports with a
