@@ -258,10 +258,10 @@ func TestPrune_QuietReportsBacklogOnlyIfItPostponesDeletion(t *testing.T) {
 	// Without a scan, no record is renewed, so the retention must cover the wait.
 	file := writeManifest(t, "retention: {period: 168h, applicationPeriod: 8760h}, discardsFailedMessages: true, "+
 		"transports: [{name: orders, type: doctrine, scan: false, observe: {queue: default}}, {name: mails, type: amqp}]")
-	run := func(wait string) (mail string, records int64) {
+	run := func(age string) (mail string, records int64) {
 		url := newExpiredInbox(t, 30)
 		pgtest.ExecuteAt(t, url, symfony.MessagesTable, `INSERT INTO messenger_messages (headers, body, queue_name, created_at, available_at)
-			SELECT '{}', '{}', 'default', sent, sent FROM (SELECT now() - interval '`+wait+`') AS message (sent)`)
+			SELECT '{}', '{}', 'default', sent, sent FROM (SELECT now() - interval '`+age+`') AS message (sent)`)
 		return finish(t, command(url, "prune", "--quiet", "-f", file), nil).must(t, exitDone).stderr, recordsLeft(t, url)
 	}
 
