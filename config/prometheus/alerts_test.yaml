@@ -143,18 +143,28 @@ tests:
           For what happened and what to do, run:
           kubectl inbox status -n shop orders
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxwarning
-  - {alertname: InboxMessageUnreadable, eval_time: 14m, exp_alerts: []}
-  - alertname: InboxMessageUnreadable
-    eval_time: 15m
-    exp_alerts:
     - exp_labels: {severity: warning, namespace: shop, name: orders, reason: UnreadableMessages}
       exp_annotations:
-        summary: Inbox shop/orders cannot read a waiting message or a queue.
+        summary: Inbox shop/orders has a warning (UnreadableMessages).
         description: >-
-          The records of unreadable messages in row 3 of queue failed cannot be renewed, so Symfony will delete them.
-          For what to do, run:
+          The inbox has the warning UnreadableMessages for row 3 of queue failed.
+          For what happened and what to do, run:
           kubectl inbox status -n shop orders
-        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxmessageunreadable
+        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxwarning
+
+- name: unreadable messages fire one alert at either severity
+  interval: 1m
+  input_series:
+  - series: messaginginbox_warning{namespace="shop",name="orders",reason="UnreadableMessages",severity="warning",holds_deletion="false"}
+    values: 1x20
+  - series: messaginginbox_warning{namespace="shop",name="billing",reason="UnreadableMessages",severity="critical",holds_deletion="false"}
+    values: 1x20
+  promql_expr_test:
+  - expr: count by (name, alertname) (ALERTS{name!="",alertstate="firing"})
+    eval_time: 15m
+    exp_samples:
+    - {labels: '{name="orders",alertname="InboxWarning"}', value: 1}
+    - {labels: '{name="billing",alertname="InboxRecordsAtRisk"}', value: 1}
 
 - name: a warning that holds deletion fires one alert
   interval: 1m

@@ -49,7 +49,7 @@ spec:
           For the cause, run:
           kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }}
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxunprotected
-    # The next three alerts look up the subject instead of keeping its label, so that they do not
+    # The next two alerts look up the subject instead of keeping its label, so that they do not
     # restart whenever another row becomes the oldest.
     - alert: InboxRecordsAtRisk
       # InboxRenewalDue covers RenewalOverdue, and InboxRetentionUnsafe a refused applicationPeriod.
@@ -77,9 +77,7 @@ spec:
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrecordsatrisk
     - alert: InboxWarning
       expr: |-
-        max by (cluster, namespace, exported_namespace, name, reason) (
-          messaginginbox_warning{severity="warning",reason!="UnreadableMessages"}
-        )
+        max by (cluster, namespace, exported_namespace, name, reason) (messaginginbox_warning{severity="warning"})
       for: 15m
       keep_firing_for: 10m
       labels:
@@ -94,23 +92,6 @@ spec:
           For what happened and what to do, run:
           kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }}
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxwarning
-    - alert: InboxMessageUnreadable
-      expr: |-
-        max by (cluster, namespace, exported_namespace, name, reason) (messaginginbox_warning{reason="UnreadableMessages"})
-      for: 15m
-      keep_firing_for: 10m
-      labels:
-        severity: warning
-      annotations:
-        summary: Inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} cannot read a waiting message or a queue.
-        description: >-
-          The records of unreadable messages{{ with printf
-          `messaginginbox_warning{cluster=%q,namespace=%q,exported_namespace=%q,name=%q,reason=%q,subject!=""}`
-          $labels.cluster $labels.namespace $labels.exported_namespace $labels.name $labels.reason | query
-          }} in {{ . | first | label "subject" }}{{ end }} cannot be renewed, so Symfony will delete them.
-          For what to do, run:
-          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }}
-        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxmessageunreadable
     - alert: InboxFailedMessageOld
       # The records of a scanned queue are renewed, so it needs no early warning. Once an unscanned
       # queue exceeds maxAge, InboxRecordsAtRisk takes over.
