@@ -57,15 +57,16 @@ func newAcknowledgeCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "acknowledge NAME [ID]",
 		Short: "End a warning early, or release an abandoned lease",
-		Long: `Without an ID, lists the warnings that can be acknowledged and what each would permit, and
-changes nothing.
+		Long: `Without an ID, lists the warnings that can be acknowledged and what each would
+permit, and changes nothing.
 
-With an ID, prints the same for that warning, sets the annotation ` + v1alpha1.AcknowledgeAnnotation + `
-and waits until the warning has ended. An ID names one event and never covers a later one.
-The ID of a reverted change, which the condition RetentionSafe shows, works in the same way.
+With an ID, prints the same for that warning, sets the annotation
+` + v1alpha1.AcknowledgeAnnotation + ` and waits until the warning has ended. An ID
+names one event and never covers a later one. The ID of a reverted change, which
+the condition RetentionSafe shows, works in the same way.
 
-Exit code 0: the warnings were listed, or the warning has ended. 3: --timeout expired.
-1: the ID is unknown, or an error.`,
+Exit code 0: the warnings were listed, or the warning has ended. 3: --timeout
+expired. 1: the ID is unknown, or an error.`,
 		Example: `  kubectl inbox acknowledge orders -n shop
   kubectl inbox acknowledge orders -n shop lost-20260504-100000`,
 		Args: func(command *cobra.Command, arguments []string) error {

@@ -33,25 +33,27 @@ type auditFlags struct {
 	list                                 bool
 }
 
-const auditHelp = `Finds the waiting messages whose retry could repeat their work. The inbox table has a record of each
-handled message, and that record makes Symfony skip the message if it arrives again. But Symfony
-deletes old records, even while their messages wait in a queue. This command counts the waiting
-messages whose records Symfony will delete, or may have deleted.
+const auditHelp = `Finds the waiting messages whose retry could repeat their work. The inbox table
+has a record of each handled message, and that record makes Symfony skip the
+message if it arrives again. But Symfony deletes old records, even while their
+messages wait in a queue. This command counts the waiting messages whose records
+Symfony will delete, or may have deleted.
 
-It reads the inbox table and the Doctrine queues in the same database. It needs only SELECT on these
-tables, and the connection URL in ` + databaseURLVariable + `. With -f, it takes the table and the
-retention from a manifest, and also reads its failure queues and outboxes in Redis or other databases,
-with the variables of "inbox prune". Without -f, it assumes that records last for Symfony's default
-of 7 days.
+It reads the inbox table and the Doctrine queues in the same database. It needs
+only SELECT on these tables, and the connection URL in ` + databaseURLVariable + `. With
+-f, it takes the table and the retention from a manifest, and also reads its
+failure queues and outboxes in Redis or other databases, with the variables of
+"inbox prune". Without -f, it assumes that records last for Symfony's default of
+7 days.
 
 ` + fallbackHelp + `
 
---list prints a verdict for each failed message instead: handled, not-handled, unknown, no-id or
-unreadable. Before you retry a message, read the explanation below the list. For the details, see
-docs/guides/audit.md in the repository.
+--list prints a verdict for each failed message instead: handled, not-handled,
+unknown, no-id or unreadable. Before you retry a message, read the explanation
+below the list. For the details, see docs/guides/audit.md in the repository.
 
-Exit code 0: nothing is at risk, or the list is complete. 1: a message is at risk (not with --list),
-or a table or queue could not be read.`
+Exit code 0: nothing is at risk, or the list is complete. 1: a message is at
+risk (not with --list), or a table or queue could not be read.`
 
 func newAuditCommand() *cobra.Command {
 	a := &auditFlags{}
@@ -199,10 +201,10 @@ func reportOmissions(command *cobra.Command, r audit.Report) error {
 	for _, queue := range r.Unlisted {
 		line := fmt.Sprintf("Not listed: %s without a failure stamp in queue %q of %s. Use --failure-queue to list a queue.",
 			display.Count(queue.Messages, "message"), queue.Name, display.OneLine(queue.Source.String()))
-		command.PrintErrln(wrap(line, width, ""))
+		command.PrintErrln(wrap(line, width))
 	}
 	for _, line := range skippedTables(r) {
-		command.PrintErrln(wrap(line, width, ""))
+		command.PrintErrln(wrap(line, width))
 	}
 	if len(r.Problems) > 0 {
 		return fmt.Errorf("the list is incomplete: %s", display.OneLine(strings.Join(r.Problems, "; ")))

@@ -123,11 +123,11 @@ func (p *listPrinter) finish(out io.Writer) error {
 	s := newStream(out)
 	var text bytes.Buffer
 	for _, heading := range slices.Sorted(maps.Keys(p.tables)) {
-		text.WriteString(wrap(s.clean(heading), listWidthOf(s), "") + "\n")
+		text.WriteString(wrap(s.clean(heading), listWidthOf(s)) + "\n")
 		writeListTable(&text, s, p.tables[heading])
 		text.WriteString("\n")
 	}
-	text.WriteString(wrap(p.legend(s), listWidthOf(s), ""))
+	text.WriteString(wrap(p.legend(s), listWidthOf(s)))
 	_, err := text.WriteTo(out)
 	return err
 }

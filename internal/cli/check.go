@@ -33,26 +33,29 @@ func newCheckCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "check -f FILE...",
 		Short: "Evaluate manifests as the operator would, without a cluster",
-		Long: `Evaluates MessagingInbox manifests and prints the conditions that the operator would set. With
-INBOX_DATABASE_URL, it also inspects the database and scans the queues.
-An empty value is an error. The command never uses DATABASE_URL, so that it stays offline in CI.
-The command is read-only, and does not require the secretRef fields that a cluster needs.
+		Long: `Evaluates MessagingInbox manifests and prints the conditions that the operator
+would set. With INBOX_DATABASE_URL, it also inspects the database and scans the
+queues. An empty value is an error. The command never uses DATABASE_URL, so that
+it stays offline in CI. The command is read-only, and does not require the
+secretRef fields that a cluster needs.
 
 ` + environmentHelp + `
 
-For a manifest that is already deployed, pass its status.retention.lease as --lease. The check
-then reports an overdue renewal, and does not mistake that lease for another resource's. Without
---lease, it only shows when each lease last scanned.
+For a manifest that is already deployed, pass its status.retention.lease as
+--lease. The check then reports an overdue renewal, and does not mistake that
+lease for another resource's. Without --lease, it only shows when each lease
+last scanned.
 
-The check has no pruning history. If a window has grown, required records may already have been
-deleted, and the deployed resource warns about that (WindowGrew).
+The check has no pruning history. If a window has grown, required records may
+already have been deleted, and the deployed resource warns about that
+(WindowGrew).
 
-Exit code 0: every resource would be Ready. 1: a resource would not be Ready or not be pruned,
-a manifest is invalid, the table or a queue could not be read, or the renewal of --lease is
-overdue.
+Exit code 0: every resource would be Ready. 1: a resource would not be Ready or
+not be pruned, a manifest is invalid, the table or a queue could not be read, or
+the renewal of --lease is overdue.
 
-The check is no monitor: it passes if no run has ever happened. Monitor the exit code of
-"inbox prune" instead.`,
+The check is no monitor: it passes if no run has ever happened. Monitor the exit
+code of "inbox prune" instead.`,
 		Example: `  inbox check -f inbox.yaml
   inbox check -f orders.yaml -f shop.yaml -o json
   INBOX_DATABASE_URL=postgresql://... inbox check -f inbox.yaml \

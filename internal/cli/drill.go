@@ -37,20 +37,22 @@ func newDrillCommand() *cobra.Command {
   - a failed handler leaves no record, so its message can be retried
   - if two workers receive the same message, the second waits for the first
 
-The drill writes a few records under the reserved transport name ` + drill.TransportName + `,
-using the database's clock, and deletes them immediately. It also deletes records left by an
-interrupted drill. Without -f, it uses Symfony's default table, messenger_inbox.
+The drill writes a few records under the reserved transport name
+` + drill.TransportName + `, using the database's clock, and deletes them immediately.
+It also deletes records left by an interrupted drill. Without -f, it uses
+Symfony's default table, messenger_inbox.
 
-Set ` + databaseURLVariable + ` to the connection URL and, if needed, INBOX_DATABASE_CA to PEM CA
-certificates. To test the handlers' connections too, set ` + runconfig.HandlerURLPrefix + `0,
-` + runconfig.HandlerURLPrefix + `1 and so on. Every role needs SELECT, INSERT and DELETE on the table.
-A connection pooler must allow three server connections.
+Set ` + databaseURLVariable + ` to the connection URL and, if needed, INBOX_DATABASE_CA
+to PEM CA certificates. To test the handlers' connections too, set
+` + runconfig.HandlerURLPrefix + `0, ` + runconfig.HandlerURLPrefix + `1 and so on. Every role needs SELECT,
+INSERT and DELETE on the table. A connection pooler must allow three server
+connections.
 
 ` + fallbackHelp + `
 
-Exit code 0: the drill passed. 1: a guarantee is broken (Broken), an error ended the drill (Failed),
-or it could not run (NotTried) because of a lock, another drill, a missing privilege or an
-unreachable database.`,
+Exit code 0: the drill passed. 1: a guarantee is broken (Broken), an error ended
+the drill (Failed), or it could not run (NotTried) because of a lock, another
+drill, a missing privilege or an unreachable database.`,
 		Example: `  inbox drill
   INBOX_HANDLER_URL_0=postgresql://... inbox drill -f inbox.yaml -o json`,
 		Args: noResource(""),

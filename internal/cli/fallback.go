@@ -8,8 +8,8 @@ import (
 )
 
 // fallbackHelp is part of the help of each command that cannot work without a database.
-const fallbackHelp = `If INBOX_DATABASE_URL is unset, the command uses DATABASE_URL, unless the manifest's
-spec.database.secretRef.key is set to a key other than DATABASE_URL.`
+const fallbackHelp = `If INBOX_DATABASE_URL is unset, the command uses DATABASE_URL, unless the
+manifest's spec.database.secretRef.key is set to a key other than DATABASE_URL.`
 
 // databaseEnvironment returns the command's variables, without DATABASE_URL if the manifest rules it out.
 func databaseEnvironment(command *cobra.Command, inbox *v1alpha1.MessagingInbox) runconfig.Env {

@@ -17,13 +17,14 @@ func newGrantsCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "grants -f FILE...",
 		Short: "Print the SQL that grants each role its minimum privileges",
-		Long: `Prints the SQL that grants the minimum privileges required by MessagingInbox manifests, for
-PostgreSQL 13 to 18. The command does not connect to a database.
+		Long: `Prints the SQL that grants the minimum privileges required by MessagingInbox
+manifests, for PostgreSQL 13 to 18. The command does not connect to a database.
 
-Manifests do not contain role names, so pass them as flags. If migrationSecretRef or
-pruningSecretRef is unset, the observing role receives those privileges and the corresponding
-flag is ignored. Pass --handler-role unless the workers' role owns the table or is the observing
-role. The roles must exist. In the example, ADMIN_URL connects as a superuser.`,
+Manifests do not contain role names, so pass them as flags. If
+migrationSecretRef or pruningSecretRef is unset, the observing role receives
+those privileges and the corresponding flag is ignored. Pass --handler-role
+unless the workers' role owns the table or is the observing role. The roles must
+exist. In the example, ADMIN_URL connects as a superuser.`,
 		Example: `  psql "$ADMIN_URL" -c 'CREATE ROLE shop_inbox LOGIN'
   inbox grants -f inbox.yaml --observing-role=shop_inbox | psql "$ADMIN_URL"
 

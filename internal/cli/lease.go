@@ -22,27 +22,31 @@ func newReleaseLeaseCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "release-lease ID -f FILE",
 		Short: "Remove an abandoned lease, or lower a manifest's own",
-		Long: `Removes a retention lease from the inbox table of the manifest, before it expires. Other
-resources may then delete the records that it protected. Release a lease only if its resource
-is gone and none of its messages can be redelivered. Only rows that have not been refreshed for
-25 hours are removed. "kubectl inbox acknowledge" does the same without database access.
+		Long: `Removes a retention lease from the inbox table of the manifest, before it
+expires. Other resources may then delete the records that it protected. Release
+a lease only if its resource is gone and none of its messages can be
+redelivered. Only rows that have not been refreshed for 25 hours are removed.
+"kubectl inbox acknowledge" does the same without database access.
 
-The manifest's own lease is never released. If an earlier version of the manifest required a
-longer retention, the command lowers the lease to the present retention and restarts the hold.
-Do that only if the longer value was a mistake. It refuses if a transport cannot be probed, so
-it needs the same variables as "inbox prune". The role then needs SELECT, INSERT and UPDATE.
+The manifest's own lease is never released. If an earlier version of the
+manifest required a longer retention, the command lowers the lease to the
+present retention and restarts the hold. Do that only if the longer value was a
+mistake. It refuses if a transport cannot be probed, so it needs the same
+variables as "inbox prune". The role then needs SELECT, INSERT and UPDATE.
 
-After a rollback, a lease can have rows that this version cannot parse, which stop all deletion.
-The command removes them once they are 25 hours old, even if the lease is live or the
-manifest's own. The readable rows of such a lease stay unchanged; to lower it, run the command again.
+After a rollback, a lease can have rows that this version cannot parse, which
+stop all deletion. The command removes them once they are 25 hours old, even if
+the lease is live or the manifest's own. The readable rows of such a lease stay
+unchanged; to lower it, run the command again.
 
-"inbox check" and status.retention.otherLeases list the ids. The connection URL comes from the
-environment variable ` + databaseURLVariable + `; its role needs SELECT and DELETE.
+"inbox check" and status.retention.otherLeases list the ids. The connection URL
+comes from the environment variable ` + databaseURLVariable + `; its role needs SELECT
+and DELETE.
 
 ` + fallbackHelp + `
 
-Exit code 0: rows were removed, or the lease was lowered. 1: nothing was changed, unparsable rows
-remain, or an error.`,
+Exit code 0: rows were removed, or the lease was lowered. 1: nothing was
+changed, unparsable rows remain, or an error.`,
 		Example: "  inbox release-lease 3f2a91bc07 -f inbox.yaml",
 		Args:    exactlyOneLeaseID,
 		RunE: func(command *cobra.Command, arguments []string) error {

@@ -29,8 +29,8 @@ cluster requires:
                           transport with observe.secretRef; <NAME> is its name
                           in upper case, with _ for all but letters and digits
 
-For TLS, replace _URL with _CA, _CERTIFICATE and _KEY (all in PEM). For Redis sentinels,
-replace it with _SENTINEL_USERNAME and _SENTINEL_PASSWORD.`
+For TLS, replace _URL with _CA, _CERTIFICATE and _KEY (all in PEM). For Redis
+sentinels, replace it with _SENTINEL_USERNAME and _SENTINEL_PASSWORD.`
 
 // addManifestFlags adds the flags shared by commands that read manifests.
 func addManifestFlags(command *cobra.Command, files *[]string, output *string) {

@@ -32,17 +32,20 @@ func newMigrateCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "migrate -f FILE",
 		Short: "Create the inbox table, or add its missing indexes",
-		Long: `Compares the table with the manifest and applies the missing steps, as the operator does: it
-creates the table or builds an index concurrently. It drops only an invalid index that an
-interrupted build left behind. It names each step on standard error before the step starts.
+		Long: `Compares the table with the manifest and applies the missing steps, as the
+operator does: it creates the table or builds an index concurrently. It drops
+only an invalid index that an interrupted build left behind. It names each step
+on standard error before the step starts.
 
-spec.schema.policy, spec.schema.approvedPlan and spec.suspend decide whether the plan may be
-applied. The connection URL comes from the environment variable ` + databaseURLVariable + `.
+spec.schema.policy, spec.schema.approvedPlan and spec.suspend decide whether the
+plan may be applied. The connection URL comes from the environment variable
+` + databaseURLVariable + `.
 
 ` + fallbackHelp + `
 
-Exit code 0: the table is up to date, or --dry-run printed a plan. 4: the manifest does not
-permit the plan, or the table needs a manual change. 1: an error.`,
+Exit code 0: the table is up to date, or --dry-run printed a plan. 4: the
+manifest does not permit the plan, or the table needs a manual change. 1: an
+error.`,
 		Example: `  inbox migrate -f inbox.yaml --dry-run > migration.sql
   inbox migrate -f inbox.yaml`,
 		Args: noResource(""),

@@ -52,11 +52,11 @@ func newPluginWithOwnCommands() *cobra.Command {
 		Use:         pluginBinary,
 		Annotations: map[string]string{cobra.CommandDisplayNameAnnotation: pluginName},
 		Short:       "Manage the MessagingInbox resources in a cluster",
-		Long: `Inspects and manages the MessagingInbox resources in a cluster. For manifest files and for direct
-access to the database, use "` + rootName + `".
+		Long: `Inspects and manages the MessagingInbox resources in a cluster. For manifest
+files and for direct access to the database, use "` + rootName + `".
 
-Besides -n, --context and --kubeconfig, the commands accept kubectl's other connection flags, such as
---as and --server.`,
+Besides -n, --context and --kubeconfig, the commands accept kubectl's other
+connection flags, such as --as and --server.`,
 		Example: `  kubectl inbox status -A
   kubectl inbox status orders -n shop
   kubectl inbox prune orders -n shop --dry-run`,

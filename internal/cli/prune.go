@@ -31,26 +31,27 @@ func newPruneCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "prune -f FILE",
 		Short: "Renew the records of waiting messages, and delete expired ones",
-		Long: `Validates the manifest as "inbox check" does, renews the records of messages that wait in a
-failure queue or an outbox, and deletes expired records in short transactions. The retention,
-transports and limits come from the manifest.
+		Long: `Validates the manifest as "inbox check" does, renews the records of messages
+that wait in a failure queue or an outbox, and deletes expired records in short
+transactions. The retention, transports and limits come from the manifest.
 
-If queues are scanned, run the command at least daily. The first run can put deletion on hold;
-the output says until when. A run that comes too late to stay ahead of Symfony's garbage
-collection still renews and deletes, but fails.
+If queues are scanned, run the command at least daily. The first run can put
+deletion on hold; the output says until when. A run that comes too late to stay
+ahead of Symfony's garbage collection still renews and deletes, but fails.
 
-Each manifest of a table needs its own name, which identifies its retention lease. If the
-operator manages the table, use "kubectl inbox prune NAME --now".
+Each manifest of a table needs its own name, which identifies its retention
+lease. If the operator manages the table, use "kubectl inbox prune NAME --now".
 
 ` + environmentHelp + `
 
 ` + fallbackHelp + `
 
-Exit code 0: done. Except in a dry run, every queue that the manifest lets the command scan was
-read, and the records that were due are renewed, so a monitor can rely on this code.
-3: stopped by spec.pruning.maxDuration or a signal, with work left.
-4: deletion is refused; records are still renewed if possible. 1: an error, an incomplete scan,
-a missed renewal deadline, or a resource that would not be Ready.`,
+Exit code 0: done. Except in a dry run, every queue that the manifest lets the
+command scan was read, and the records that were due are renewed, so a monitor
+can rely on this code. 3: stopped by spec.pruning.maxDuration or a signal, with
+work left. 4: deletion is refused; records are still renewed if possible. 1: an
+error, an incomplete scan, a missed renewal deadline, or a resource that would
+not be Ready.`,
 		Example: `  inbox prune -f inbox.yaml --dry-run
   INBOX_QUEUE_FAILED_URL=redis://redis/failed inbox prune -f inbox.yaml`,
 		Args: noResource("prune %s --now"),

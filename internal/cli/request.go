@@ -22,7 +22,8 @@ const (
 )
 
 const requestHelp = `The command sets the annotation ` + v1alpha1.RequestAnnotation + ` and waits for
-status.lastRequest, which -o json and -o yaml print. An active run finishes first.`
+status.lastRequest, which -o json and -o yaml print. An active run finishes
+first.`
 
 // runRequest holds the options of kubectl inbox prune.
 type runRequest struct {
@@ -47,14 +48,15 @@ func newPruneNowCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "prune NAME (--now | --dry-run)",
 		Short: "Ask the operator for a pruning run now",
-		Long: `Asks the operator for a pruning run and prints its result. The operator refuses the request
-whenever it would not delete records on schedule. A dry run also works while
-spec.pruning.suspend is true.
+		Long: `Asks the operator for a pruning run and prints its result. The operator refuses
+the request whenever it would not delete records on schedule. A dry run also
+works while spec.pruning.suspend is true.
 
 ` + requestHelp + `
 
-Exit code 0: the run completed. 3: the run reached its time limit, or --timeout expired.
-4: pruning was refused. 1: an error or an incomplete scan of the queues.`,
+Exit code 0: the run completed. 3: the run reached its time limit, or --timeout
+expired. 4: pruning was refused. 1: an error or an incomplete scan of the
+queues.`,
 		Example: `  kubectl inbox prune orders -n shop --dry-run
   kubectl inbox prune orders -n shop --now`,
 	}

@@ -14,6 +14,41 @@ import (
 // rootName is the name of the CLI, as opposed to the plugin.
 const rootName = "inbox"
 
+// helpWidth is the number of columns that descriptions and examples are written for.
+const helpWidth = 80
+
+// helpTemplate differs from Cobra's in that usage and examples come first, flags are wrapped at
+// helpWidth, and the list of commands fits on one screen.
+const helpTemplate = `Usage: {{if .HasAvailableSubCommands}}{{.CommandPath}} COMMAND{{else}}{{.UseLine}}{{end}}
+{{if .HasExample}}
+Examples:
+{{.Example}}
+{{end}}
+{{or .Long .Short | trim}}
+
+{{if .Groups -}}
+	{{range $group := .Groups}}{{.Title}}:
+		{{- range $.Commands}}{{if eq .GroupID $group.ID}}
+  {{rpad .Name .NamePadding}}  {{.Short}}
+		{{- end}}{{end}}
+{{end}}
+Other commands:
+	{{- $separator := " "}}
+	{{- range .Commands}}{{if and .IsAvailableCommand (not .GroupID)}}
+		{{- $separator}}{{.Name}}{{$separator = ", "}}
+	{{- end}}{{end}}. Every command has --help.
+{{else if .HasAvailableSubCommands -}}
+Commands:
+	{{- range .Commands}}{{if .IsAvailableCommand}}
+  {{rpad .Name .NamePadding}}  {{.Short}}
+	{{- end}}{{end}}
+
+Every command has --help.
+{{else -}}
+Flags:
+{{.LocalFlags.FlagUsagesWrapped 80}}
+{{- end}}`
+
 // NewRootCommand returns the inbox command with all its subcommands.
 func NewRootCommand() *cobra.Command {
 	root := newRootWithOwnCommands()
@@ -42,7 +77,7 @@ func newProgram(root *cobra.Command) *cobra.Command {
 	root.SilenceUsage = true
 	root.SilenceErrors = true
 	root.SetFlagErrorFunc(flagError)
-	root.SetHelpFunc(printHelp)
+	root.SetHelpTemplate(helpTemplate)
 	root.AddCommand(newVersionCommand())
 	return root
 }
@@ -75,7 +110,7 @@ func pointTo(root, other *cobra.Command, installation string) {
 			foreign.Name(), root.CommandPath(), nextStep, installation)
 		root.AddCommand(&cobra.Command{
 			Use:                foreign.Name(),
-			Short:              advice,
+			Short:              wrap(advice, helpWidth),
 			Hidden:             true,
 			DisableFlagParsing: true,
 			RunE:               func(*cobra.Command, []string) error { return errors.New(advice) },

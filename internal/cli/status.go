@@ -24,13 +24,13 @@ func newStatusCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "status [NAME]",
 		Short: "Show the status of a resource and the next steps",
-		Long: `Shows a resource's readiness, its retention, the table, the last and next
-runs, the transports, the checks and the next steps. With -A, or without a name in a namespace
-that has several resources, it prints one line per resource, with its lease id.
--o wide shows all messages.
+		Long: `Shows a resource's readiness, its retention, the table, the last and next runs,
+the transports, the checks and the next steps. With -A, or without a name in a
+namespace that has several resources, it prints one line per resource, with its
+lease id. -o wide shows all messages.
 
-Exit code 0: the status was printed, even if the resource is not ready. 1: an error.
-To test or wait for readiness, use "kubectl wait --for=condition=Ready".`,
+Exit code 0: the status was printed, even if the resource is not ready. 1: an
+error. To test or wait for readiness, use "kubectl wait --for=condition=Ready".`,
 		Example: `  kubectl inbox status orders -n shop
   kubectl inbox status -A
   kubectl inbox status orders -o wide`,

@@ -26,11 +26,12 @@ func newSuspendCommand() *cobra.Command {
 	return withSuspendAction(true, &cobra.Command{
 		Use:   "suspend NAME",
 		Short: "Suspend schema changes, pruning and renewal",
-		Long: `Sets spec.suspend. The operator keeps updating the status, but changes no schema, creates no Jobs
-and stops any active pruning Job. Pruning continues after you resume the resource.
+		Long: `Sets spec.suspend. The operator keeps updating the status, but changes no
+schema, creates no Jobs and stops any active pruning Job. Pruning continues
+after you resume the resource.
 
-Records of waiting messages are not renewed until then. To stop only deletion, set
-spec.pruning.suspend instead.
+Records of waiting messages are not renewed until then. To stop only deletion,
+set spec.pruning.suspend instead.
 
 ` + suspendLong,
 		Example: "  kubectl inbox suspend orders -n shop",
@@ -41,15 +42,16 @@ func newResumeCommand() *cobra.Command {
 	return withSuspendAction(false, &cobra.Command{
 		Use:   "resume NAME",
 		Short: "Resume a suspended resource",
-		Long: `Clears spec.suspend. If scheduled runs were missed, the operator starts one run to catch up.
+		Long: `Clears spec.suspend. If scheduled runs were missed, the operator starts one run
+to catch up.
 
 ` + suspendLong,
 		Example: "  kubectl inbox resume orders -n shop",
 	})
 }
 
-const suspendLong = `The command patches only this field. It prints a warning if Argo CD, Flux or another tool manages
-the resource and may revert the change.
+const suspendLong = `The command patches only this field. It prints a warning if Argo CD, Flux or
+another tool manages the resource and may revert the change.
 
 Exit code 0: spec.suspend has the requested value. 1: an error.`
 

@@ -17,11 +17,12 @@ import (
 
 const symfonyInputHelp = `
 
-Without a FILE, the command reads the YAML files, .env files and PHP classes of the project, which
-is the working directory by default. To include the settings of bundles and PHP files, add --console,
-the only option that runs application code. Or pass the output of "bin/console debug:config messenger
---env=prod" as FILE (- for standard input). With a FILE, the project is read only with --project or
---console.`
+Without a FILE, the command reads the YAML files, .env files and PHP classes of
+the project, which is the working directory by default. To include the settings
+of bundles and PHP files, add --console, the only option that runs application
+code. Or pass the output of "bin/console debug:config messenger --env=prod" as
+FILE (- for standard input). With a FILE, the project is read only with
+--project or --console.`
 
 // symfonyFlags selects the input of import and lint.
 type symfonyFlags struct {
@@ -58,16 +59,19 @@ func newImportCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "import [FILE...]",
 		Short: "Generate a manifest from Symfony's configuration",
-		Long: `Prints a MessagingInbox manifest for a Symfony application. The manifest contains no credentials.
-Facts that only you know become TODO comments, and are also listed on standard error.
+		Long: `Prints a MessagingInbox manifest for a Symfony application. The manifest
+contains no credentials. Facts that only you know become TODO comments, and are
+also listed on standard error.
 
-With --secret or --namespace, standard error has the kubectl commands that create the missing Secrets.
-Without them, it lists the environment variables that inbox check and inbox prune need.
+With --secret or --namespace, standard error has the kubectl commands that
+create the missing Secrets. Without them, it lists the environment variables
+that inbox check and inbox prune need.
 
-The findings of inbox lint also go to standard error, but do not change the exit code. Exit code 1
-means that there is no manifest to apply.` + symfonyInputHelp,
+The findings of inbox lint also go to standard error, but do not change the exit
+code. Exit code 1 means that there is no manifest to apply.` + symfonyInputHelp,
 		Example: `  inbox import --name orders --secret shop-env > inbox.yaml
-  bin/console debug:config messenger --env=prod | inbox import - --project . > inbox.yaml`,
+  bin/console debug:config messenger --env=prod |
+    inbox import - --project . > inbox.yaml`,
 		RunE: func(command *cobra.Command, files []string) error {
 			config, _, err := flags.load(command, files)
 			if err != nil {
@@ -117,12 +121,14 @@ func newLintCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "lint [FILE...] [-f MANIFEST]",
 		Short: "Find inbox mistakes in Symfony's configuration",
-		Long: `Reports settings and handlers that make an inbox ineffective or unsafe, grouped by rule. It exits
-with 1 if it finds an error. With --strict, a warning or a note has the same effect.
+		Long: `Reports settings and handlers that make an inbox ineffective or unsafe, grouped
+by rule. It exits with 1 if it finds an error. With --strict, a warning or a
+note has the same effect.
 
-With -f, it also compares the manifest with the values that inbox import would write. A value that
-only lengthens the window is accepted. To accept other differences, list their paths in the
-annotation ` + importer.KeepAnnotation + `, separated by commas.` + symfonyInputHelp,
+With -f, it also compares the manifest with the values that inbox import would
+write. A value that only lengthens the window is accepted. To accept other
+differences, list their paths in the annotation ` + importer.KeepAnnotation + `,
+separated by commas.` + symfonyInputHelp,
 		Example: `  inbox lint -f inbox.yaml
   inbox lint -f inbox.yaml --console --strict --ignore redis-consumer-shared`,
 		RunE: func(command *cobra.Command, files []string) error {

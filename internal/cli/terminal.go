@@ -79,7 +79,7 @@ func (s stream) wrap(text string) string {
 	text = copyable.ReplaceAllStringFunc(text, func(command string) string {
 		return strings.ReplaceAll(command, " ", unbreakableSpace)
 	})
-	return strings.ReplaceAll(wrap(text, s.width, ""), unbreakableSpace, " ")
+	return strings.ReplaceAll(wrap(text, s.width), unbreakableSpace, " ")
 }
 
 // printLine prints a line of prose without colors.

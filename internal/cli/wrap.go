@@ -27,8 +27,8 @@ func indexOfColumn(line string, column int) int {
 	return column
 }
 
-// wrap breaks lines between words, and ends each broken line with suffix. A width of 0 changes nothing.
-func wrap(text string, width int, suffix string) string {
+// wrap breaks lines between words. A width of 0 changes nothing.
+func wrap(text string, width int) string {
 	if width == 0 {
 		return text
 	}
@@ -40,13 +40,13 @@ func wrap(text string, width int, suffix string) string {
 		}
 		for visibleLength(line) > width {
 			start := indexOfColumn(line, indent)
-			end := strings.LastIndexByte(line[:indexOfColumn(line, max(width-len(suffix)+1, 0))], ' ')
+			end := strings.LastIndexByte(line[:indexOfColumn(line, width+1)], ' ')
 			if end <= start { // The word is longer than the line, so break after it.
 				if end = start + strings.IndexByte(line[start:], ' '); end <= start {
 					break
 				}
 			}
-			lines = append(lines, strings.TrimRight(line[:end], " ")+suffix)
+			lines = append(lines, strings.TrimRight(line[:end], " "))
 			line = strings.Repeat(" ", indent) + strings.TrimLeft(line[end:], " ")
 		}
 		lines = append(lines, line)
@@ -61,27 +61,6 @@ func unalign(line string, column int) (unaligned string, indent int) {
 	second := indexOfColumn(line, column)
 	first := strings.TrimRight(line[:second], " ")
 	return first + "  " + line[second:], min(column, hangingIndent)
-}
-
-// unwrap joins the lines of each paragraph, and of each entry in a list with two columns.
-func unwrap(text string) string {
-	indentation := func(line string) int { return len(line) - len(strings.TrimLeft(line, " \t")) }
-	var lines []string
-	previous := ""
-	for line := range strings.SplitSeq(text, "\n") {
-		previousIndent := indentation(previous)
-		indent := indentation(line)
-		bothHaveText := previous != "" && line != ""
-		continuesParagraph := previousIndent == 0 && indent == 0
-		continuesEntry := previousIndent > 0 && indent > previousIndent
-		if bothHaveText && (continuesParagraph || continuesEntry) {
-			lines[len(lines)-1] += " " + line[indent:]
-			continue
-		}
-		lines = append(lines, line)
-		previous = line
-	}
-	return strings.Join(lines, "\n")
 }
 
 // formatTable aligns rows, of which the first is the header. If width is not 0, the columns after the

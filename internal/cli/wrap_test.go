@@ -22,13 +22,12 @@ func mustFit(t *testing.T, text string) {
 
 func TestWrap_KeepsWordsAndColumns(t *testing.T) {
 	for text, want := range map[string]string{
-		"one two three four\nfive\n\nsix":          "one two three\nfour five\n\nsix",
-		"  a  one two three\n     four\n  b  five": "  a  one two\n     three four\n  b  five",
-		"a-word-that-is-too-long and more":         "a-word-that-is-too-long\nand more",
+		"one two three four five\n\nsix":     "one two three\nfour five\n\nsix",
+		"  a  one two three four\n  b  five": "  a  one two\n     three four\n  b  five",
+		"a-word-that-is-too-long and more":   "a-word-that-is-too-long\nand more",
 	} {
-		must.Equal(t, wrap(unwrap(text), 15, ""), want)
+		must.Equal(t, wrap(text, 15), want)
 	}
-	must.Equal(t, wrap("  inbox audit --list", 15, ` \`), "  inbox audit \\\n  --list")
 }
 
 func TestWrap_IndentsLastColumnOfTable(t *testing.T) {
@@ -36,7 +35,7 @@ func TestWrap_IndentsLastColumnOfTable(t *testing.T) {
 }
 
 func TestWrap_UnalignsWideColumn(t *testing.T) {
-	must.Equal(t, wrap("  --a-long-flag      one two three four", 24, ""), "  --a-long-flag  one two\n        three four")
+	must.Equal(t, wrap("  --a-long-flag      one two three four", 24), "  --a-long-flag  one two\n        three four")
 }
 
 func TestReports_FitEightyColumns(t *testing.T) {

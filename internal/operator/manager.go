@@ -79,14 +79,12 @@ func newManagerCommand() *cobra.Command {
 		},
 	}
 	flags := command.Flags()
-	flags.StringVar(&o.metricsAddress, "metrics-bind-address", ":8443", "address of the metrics endpoint; 0 disables it")
-	flags.BoolVar(&o.metricsSecure, "metrics-secure", true,
-		"serve metrics over TLS and require a token that may get /metrics; false: unauthenticated HTTP")
-	flags.StringVar(&o.metricsCertDir, "metrics-cert-dir", "",
-		"directory with tls.crt and tls.key for the metrics endpoint (default: a self-signed certificate)")
+	flags.StringVar(&o.metricsAddress, "metrics-bind-address", ":8443", "address of /metrics; 0 disables it")
+	flags.BoolVar(&o.metricsSecure, "metrics-secure", true, "require TLS and a token that may get /metrics")
+	flags.StringVar(&o.metricsCertDir, "metrics-cert-dir", "", "directory with tls.crt and tls.key (default: self-signed)")
 	flags.StringVar(&o.probeAddress, "health-probe-bind-address", ":8081", "address of the health and readiness probes")
 	flags.StringVar(&o.pprofAddress, "pprof-bind-address", "",
-		"address of /debug/pprof (default: disabled); it is unauthenticated, so use loopback, such as 127.0.0.1:6060")
+		"address of /debug/pprof, which is unauthenticated, so use loopback (default: disabled)")
 	flags.BoolVar(&o.leaderElect, "leader-elect", false, "reconcile only while holding the lease "+leaderElectionID)
 	flags.StringVar(&o.labelSelector, "watch-label-selector", "",
 		"reconcile only resources with matching labels, such as messaginginbox.dev/shard=a; each selector has its own leader")
@@ -95,7 +93,7 @@ func newManagerCommand() *cobra.Command {
 	flags.IntVar(&o.maxConcurrent, "max-concurrent-reconciles", controllers.DefaultConcurrency,
 		"maximum number of resources reconciled at once")
 	flags.BoolVar(&o.watchSecrets, "watch-secrets", true,
-		"reconcile as soon as a Secret changes; needs list and watch on Secrets, while false needs only get")
+		"reconcile when a Secret changes; needs list and watch on Secrets, not only get")
 	o.recheck = 5 * time.Minute
 	flags.Func("resync", "`duration` between reconciles of an unchanged resource (default 5m)", func(text string) (err error) {
 		o.recheck, err = v1alpha1.ParseDuration(text)

@@ -36,7 +36,7 @@ func Main(arguments []string) int {
 func NewCommand() *cobra.Command {
 	root := &cobra.Command{
 		Use:               "inbox-operator",
-		Short:             "The messaging inbox operator (/inbox in the container image, which also has every command of the CLI)",
+		Short:             "The operator, /inbox in the container image, which also has every CLI command",
 		SilenceUsage:      true,
 		SilenceErrors:     true,
 		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},
