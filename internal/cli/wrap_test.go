@@ -31,7 +31,7 @@ func TestWrap_KeepsWordsAndColumns(t *testing.T) {
 }
 
 func TestWrap_IndentsLastColumnOfTable(t *testing.T) {
-	must.Equal(t, wrap("a  b  c  one two three four", 22, ""), "a  b  c  one two three\n         four")
+	must.Equal(t, wrap("a  b  c  one two three four", 22), "a  b  c  one two three\n         four")
 }
 
 func TestWrap_UnalignsWideColumn(t *testing.T) {
