@@ -21,7 +21,7 @@ func main() {
 // under cli.Main, whose error messages can contain row data.
 func isOperatorCommand(arguments []string) bool {
 	command, rest, err := operator.NewCommand().Find(arguments)
-	// The CLI prints every help, because it has the template.
+	// The CLI prints every help, because it wraps the flags.
 	onlyAsksForHelp := slices.Equal(rest, []string{"--help"}) || slices.Equal(rest, []string{"-h"})
 	return err == nil && command.HasParent() && !onlyAsksForHelp
 }

@@ -2,8 +2,10 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -16,38 +18,6 @@ const rootName = "inbox"
 
 // helpWidth is the number of columns that descriptions and examples are written for.
 const helpWidth = 80
-
-// helpTemplate differs from Cobra's in that usage and examples come first, flags are wrapped at
-// helpWidth, and the list of commands fits on one screen.
-const helpTemplate = `Usage: {{if .HasAvailableSubCommands}}{{.CommandPath}} COMMAND{{else}}{{.UseLine}}{{end}}
-{{if .HasExample}}
-Examples:
-{{.Example}}
-{{end}}
-{{or .Long .Short | trim}}
-
-{{if .Groups -}}
-	{{range $group := .Groups}}{{.Title}}:
-		{{- range $.Commands}}{{if eq .GroupID $group.ID}}
-  {{rpad .Name .NamePadding}}  {{.Short}}
-		{{- end}}{{end}}
-{{end}}
-Other commands:
-	{{- $separator := " "}}
-	{{- range .Commands}}{{if and .IsAvailableCommand (not .GroupID)}}
-		{{- $separator}}{{.Name}}{{$separator = ", "}}
-	{{- end}}{{end}}. Every command has --help.
-{{else if .HasAvailableSubCommands -}}
-Commands:
-	{{- range .Commands}}{{if .IsAvailableCommand}}
-  {{rpad .Name .NamePadding}}  {{.Short}}
-	{{- end}}{{end}}
-
-Every command has --help.
-{{else -}}
-Flags:
-{{.LocalFlags.FlagUsagesWrapped 80}}
-{{- end}}`
 
 // NewRootCommand returns the inbox command with all its subcommands.
 func NewRootCommand() *cobra.Command {
@@ -77,9 +47,45 @@ func newProgram(root *cobra.Command) *cobra.Command {
 	root.SilenceUsage = true
 	root.SilenceErrors = true
 	root.SetFlagErrorFunc(flagError)
-	root.SetHelpTemplate(helpTemplate)
+	root.SetHelpFunc(printHelp)
 	root.AddCommand(newVersionCommand())
 	return root
+}
+
+// printHelp puts usage and examples first. It is not a template, because text/template keeps the
+// linker from removing unused methods, which makes the CLI a third larger.
+func printHelp(command *cobra.Command, _ []string) {
+	usage := command.UseLine()
+	details := "Flags:\n" + command.LocalFlags().FlagUsagesWrapped(helpWidth)
+	if command.HasAvailableSubCommands() {
+		usage = command.CommandPath() + " COMMAND"
+		details = listCommands(command) + "Every command has --help.\n"
+	}
+	command.Printf("Usage: %s\n\n", usage)
+	if command.HasExample() {
+		command.Printf("Examples:\n%s\n\n", command.Example)
+	}
+	command.Printf("%s\n\n%s", strings.TrimSpace(cmp.Or(command.Long, command.Short)), details)
+}
+
+// listCommands lists the subcommands by group. To fit one screen, it only names those outside the groups.
+func listCommands(parent *cobra.Command) string {
+	entries := map[string]string{}
+	names := map[string][]string{}
+	for _, command := range parent.Commands() {
+		if command.IsAvailableCommand() {
+			entries[command.GroupID] += fmt.Sprintf("  %-*s  %s\n", command.NamePadding(), command.Name(), command.Short)
+			names[command.GroupID] = append(names[command.GroupID], command.Name())
+		}
+	}
+	if len(parent.Groups()) == 0 {
+		return "Commands:\n" + entries[""] + "\n"
+	}
+	var list strings.Builder
+	for _, group := range parent.Groups() {
+		list.WriteString(group.Title + ":\n" + entries[group.ID])
+	}
+	return list.String() + "\nOther commands: " + strings.Join(names[""], ", ") + ". "
 }
 
 func addGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
