@@ -45,13 +45,14 @@ func localDownloader(t *testing.T, serve func(http.ResponseWriter, *http.Request
 	content := archive(t)
 	version := "v" + strings.Replace(envtestKubernetes, "x", "0", 1)
 	name := fmt.Sprintf("envtest-%s-%s-%s.tar.gz", version, runtime.GOOS, runtime.GOARCH)
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	var server *httptest.Server
+	server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != "/index.yaml" {
 			serve(w, r, content)
 			return
 		}
-		_, _ = fmt.Fprintf(w, "releases: {%s: {%s: {hash: '%x', selfLink: 'http://%s/archive'}}}",
-			version, name, sha512.Sum512(content), r.Host)
+		_, _ = fmt.Fprintf(w, "releases: {%s: {%s: {hash: '%x', selfLink: '%s/archive'}}}",
+			version, name, sha512.Sum512(content), server.URL)
 	}))
 	t.Cleanup(server.Close)
 	downloader := NewDownloader("..")
