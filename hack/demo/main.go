@@ -51,7 +51,7 @@ func run(ctx context.Context, cli, keep bool) error {
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case errors.Is(err, environment.ErrNotPrebuilt):
-		d.printf("Kubernetes would have to be compiled first.")
+		d.printf("No cluster is started, because %v.", err)
 		d.epilogue = seeOperator
 	default:
 		d.printf("This host cannot run a Kubernetes node: %v", err)

@@ -7,7 +7,6 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"runtime"
 	"strings"
 
@@ -15,7 +14,7 @@ import (
 )
 
 // ErrNotPrebuilt means that the local node would first have to compile Kubernetes.
-var ErrNotPrebuilt = errors.New("no prebuilt Kubernetes is available")
+var ErrNotPrebuilt = errors.New("the node would need half an hour of compiling")
 
 // InstallRequirements installs what the local node needs, and writes its progress to log. It returns an
 // error if this host cannot run the node. If Kubernetes must be compiled and mayCompile is false, that error
@@ -31,28 +30,29 @@ func InstallRequirements(ctx context.Context, mayCompile bool, log io.Writer) er
 	if err != nil {
 		return err
 	}
-	run := func(name string, arguments ...string) error {
-		command := exec.CommandContext(ctx, name, arguments...) // #nosec G204 -- our own commands
-		command.Dir = root
-		command.Stdin = os.Stdin // for sudo's prompt
-		command.Stderr = log
-		return command.Run()
-	}
 	// Install nothing on a host that cannot use it.
-	if err = checkNode(ctx, root, "--privileges"); err != nil {
+	if err = runCluster(ctx, root, "check", "--privileges"); err != nil {
 		return err
 	}
-	if !mayCompile && run("go", "-C", filepath.Join("hack", "cluster"), "run", ".", "binaries", "--prebuilt") != nil {
-		return ErrNotPrebuilt
+	if !mayCompile {
+		_, _ = fmt.Fprintln(log, "looking for Kubernetes binaries; a download can take a few minutes")
+		if err = runCluster(ctx, root, "binaries", "--prebuilt"); err != nil {
+			return fmt.Errorf("%w (%w)", ErrNotPrebuilt, err)
+		}
 	}
-	if err = run("make", "--no-print-directory", "dependencies", "PURPOSE=demo"); err != nil {
+	install := exec.CommandContext(ctx, "make", "--no-print-directory", "dependencies", "PURPOSE=demo")
+	install.Dir = root
+	install.Stdin = os.Stdin // for sudo's prompt
+	install.Stderr = log
+	if err = install.Run(); err != nil {
 		return fmt.Errorf("install the node's packages: %w", err)
 	}
-	return checkNode(ctx, root)
+	return runCluster(ctx, root, "check")
 }
 
-func checkNode(ctx context.Context, root string, flags ...string) error {
-	output, err := clusterCommand(ctx, root, append([]string{"check"}, flags...)...).CombinedOutput()
+// runCluster runs the cluster command, and returns the first line of its error message.
+func runCluster(ctx context.Context, root string, arguments ...string) error {
+	output, err := clusterCommand(ctx, root, arguments...).CombinedOutput()
 	if _, problem, found := strings.Cut(string(output), "error: "); found {
 		problem, _, _ = strings.Cut(problem, "\n")
 		return errors.New(problem)
