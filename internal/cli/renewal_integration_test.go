@@ -267,7 +267,7 @@ func TestPrune_RenewsWhileDatabaseForbidsDeletion(t *testing.T) {
 		},
 		"REVOKE DELETE ON messenger_inbox FROM {role}":                    {exitRefused, 1, "GRANT DELETE"},
 		"REVOKE INSERT ON messenger_inbox FROM {role}":                    {exitFailure, 1, "GRANT INSERT"},
-		"CREATE SCHEMA backup; CREATE TABLE backup.messenger_messages ()": {exitFailure, 1, "schemas backup"},
+		"CREATE SCHEMA backup; CREATE TABLE backup.messenger_messages ()": {exitFailure, 1, "schemas (backup)"},
 	} {
 		t.Run(sql, func(t *testing.T) {
 			t.Parallel()
