@@ -140,11 +140,11 @@ func TestDashboard_IgnoresWhichPodsReport(t *testing.T) {
 }
 
 func TestDashboard_ListsFalseConditions(t *testing.T) {
-	prometheus := hourOfScrapes(t, time.Now().Truncate(time.Second), true, "a")
+	scraped := hourOfScrapes(t, time.Now().Truncate(time.Second), true, "a")
 	query := inboxDashboard(t).queries("namespace")["False conditions"][0]
 	withoutFailure := strings.Replace(query, "Ready|", "Ready|PruningHealthy|", 1)
 	for query, want := range map[string]string{query: `{condition="PruningHealthy"} => 1`, withoutFailure: `{condition="None"} => 0`} {
-		if got := prometheus.query(t, query); len(got) != 1 || !strings.HasPrefix(got.String(), want) {
+		if got := scraped.query(t, query); len(got) != 1 || !strings.HasPrefix(got.String(), want) {
 			t.Errorf("%s returned %s, want %s", query, got, want)
 		}
 	}
