@@ -24,6 +24,7 @@ import (
 const (
 	// Number of dead databases of each kind.
 	unresponsive, refusing, slow = 1000, 1000, 10
+	deadResources                = unresponsive + refusing + slow
 	// Each round creates and updates one resource. The rounds span the manager's first minute.
 	rounds, betweenRounds = 12, 5 * time.Second
 
@@ -33,12 +34,18 @@ const (
 // BenchmarkDeadDatabases measures the latency of healthy resources while thousands of other
 // resources point to servers that never respond, refuse connections or send one byte per second.
 func BenchmarkDeadDatabases(b *testing.B) {
+	for _, servers := range []int{200, deadResources} {
+		b.Run(fmt.Sprintf("servers=%d", servers), func(b *testing.B) { measureBesideDead(b, servers) })
+	}
+}
+
+func measureBesideDead(b *testing.B, servers int) {
 	kube, kubeconfig, _ := startCluster(b)
 	server := startPostgres(b)
 	for _, name := range []string{deadNamespace, liveNamespace} {
 		must.Succeed(b, kube.Create(b.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}))
 	}
-	createDeadResources(b, kube)
+	createDeadResources(b, kube, servers)
 	existing := must.Get(createInbox(b.Context(), kube, liveNamespace, "existing", createDatabase(b, server, "existing"))).Or(b)
 	binary := buildOperator(b)
 	for b.Loop() {
@@ -69,35 +76,39 @@ func BenchmarkDeadDatabases(b *testing.B) {
 	}
 }
 
-// createDeadResources creates resources that each use a dead server on a separate loopback address.
-func createDeadResources(b *testing.B, kube client.Client) {
+// createDeadResources creates resources that share the given number of dead servers. Each server
+// has its own loopback address, and each resource its own database.
+func createDeadResources(b *testing.B, kube client.Client, servers int) {
 	b.Helper()
-	behaviors := map[string]hostile.Behavior{
-		"unresponsive": hostile.Unresponsive,
-		"slow":         hostile.Postgres()["query: slow response"],
+	addresses := make([]string, servers)
+	for n := range addresses {
+		addresses[n] = startDeadServer(b, n, n*deadResources/servers)
 	}
-	forEach(b, unresponsive+refusing+slow, func(ctx context.Context, n int) error {
-		kind := "refusing"
-		switch {
-		case n < unresponsive:
-			kind = "unresponsive"
-		case n < unresponsive+slow:
-			kind = "slow"
-		}
-		host := fmt.Sprintf("127.1.%d.%d", n/250, 1+n%250)
-		address := host + ":1"
-		if behave, listens := behaviors[kind]; listens {
-			running, err := hostile.Start(b.Context(), host, behave)
-			if err != nil {
-				return err
-			}
-			must.Cleanup(b, running.Stop)
-			address = running.Address()
-		}
-		name := fmt.Sprintf("%s-%d", kind, n)
-		_, err := createInbox(ctx, kube, deadNamespace, name, fmt.Sprintf("postgresql://inbox:secret@%s/%s?sslmode=disable", address, name))
+	forEach(b, deadResources, func(ctx context.Context, n int) error {
+		name := fmt.Sprintf("dead-%d", n)
+		url := fmt.Sprintf("postgresql://inbox:secret@%s/%s?sslmode=disable", addresses[n%servers], name)
+		_, err := createInbox(ctx, kube, deadNamespace, name, url)
 		return err
 	})
+}
+
+// startDeadServer returns the address of the nth dead server. Its rank among all dead resources
+// selects how it fails.
+func startDeadServer(b *testing.B, n, rank int) string {
+	b.Helper()
+	host := fmt.Sprintf("127.1.%d.%d", n/250, 1+n%250)
+	var behave hostile.Behavior
+	switch {
+	case rank < unresponsive:
+		behave = hostile.Unresponsive
+	case rank < unresponsive+slow:
+		behave = hostile.Postgres()["query: slow response"]
+	default:
+		return host + ":1" // refuses connections
+	}
+	running := must.Get(hostile.Start(b.Context(), host, behave)).Or(b)
+	must.Cleanup(b, running.Stop)
+	return running.Address()
 }
 
 // createDatabase creates a database and returns its URL.
