@@ -8,7 +8,6 @@ require (
 	github.com/go-logr/logr v1.4.4 // logging
 	github.com/google/go-cmp v0.7.0 // tests: compares manifests
 	github.com/jackc/pgx/v5 v5.13.0 // PostgreSQL
-	github.com/jackc/puddle/v2 v2.2.3 // pgxpool's errors
 	github.com/prometheus/client_golang v1.24.0 // metrics
 	github.com/prometheus/client_model v0.6.2 // metrics: series that share their labels
 	github.com/rabbitmq/amqp091-go v1.16.0 // tests: RabbitMQ client
@@ -67,6 +66,7 @@ require (
 	github.com/inconshreveable/mousetrap v1.1.0 // indirect
 	github.com/jackc/pgpassfile v1.0.0 // indirect
 	github.com/jackc/pgservicefile v0.0.0-20240606120523-5a60cdf6a761 // indirect
+	github.com/jackc/puddle/v2 v2.2.3 // indirect
 	github.com/json-iterator/go v1.1.12 // indirect
 	github.com/mattn/go-colorable v0.1.14 // indirect
 	github.com/mattn/go-isatty v0.0.20 // indirect

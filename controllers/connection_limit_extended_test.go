@@ -14,7 +14,7 @@ import (
 	"github.com/messaginginbox/operator/test/support/wait"
 )
 
-// Each resource has its own URL, and so its own pool, as with one role per team. Each also has a
+// Each resource has its own URL, as with one role per team. Each also has a
 // handler connection to verify.
 func TestConnections_AreBoundedPerDatabase(t *testing.T) {
 	t.Parallel()

@@ -18,39 +18,42 @@ import (
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
-// errNoSlot means that the limit on concurrent reconciles for this database has been reached.
-var errNoSlot = errors.New("other resources use the database")
-
-// connect gives the observer a pool or a connection failure. It returns an error only if the reconcile
-// must wait, either for a connection attempt (postgres.ErrConnecting) or for other reconciles of the
-// database (errNoSlot). The resource is enqueued again when the wait is over.
-func (r *Reconciler) connect(ctx context.Context, s *scope) error {
-	key := owner(client.ObjectKeyFromObject(s.Inbox))
+// connect gives the observer a connection or a connection failure. It returns false if the reconcile
+// must wait, because other reconciles are using the server.
+func (r *Reconciler) connect(ctx context.Context, s *scope) (admitted bool) {
 	config, err := r.resolver(ctx, s.Inbox).Database(nil)
 	if err != nil {
-		r.Pools.Dequeue(key) // A slot may be reserved for this reconcile.
 		s.ConnectionFailed(err)
-		return nil
+		return true
 	}
 	s.config = config
-	if s.releaseSlot = r.Pools.TryAcquire(key, config); s.releaseSlot == nil {
-		return errNoSlot
-	}
-	switch s.pool, err = r.Pools.Get(ctx, key, config); {
-	case errors.Is(err, postgres.ErrConnecting):
-		return err
+	r.resetBackoffIfChanged(s)
+	s.pool, err = r.Gate.Open(ctx, config)
+	switch {
+	case errors.Is(err, postgres.ErrBusy):
+		return false
 	case err != nil:
 		s.ConnectionFailed(err)
 	default:
 		s.Connected(ctx, s.pool, config, r.wallTime)
 	}
-	return nil
+	return true
 }
 
-// releaseDatabase releases the database's reconcile slot, if one is held.
-func (s *scope) releaseDatabase() {
-	if s.releaseSlot != nil {
-		s.releaseSlot()
+// resetBackoffIfChanged lets a changed Secret be tried at once, even if its server was unreachable.
+func (r *Reconciler) resetBackoffIfChanged(s *scope) {
+	m := r.memoryOf(s.Inbox)
+	current := s.config.Fingerprint()
+	if m.fingerprint != "" && m.fingerprint != current {
+		r.Gate.ResetBackoff(s.config)
+	}
+	m.fingerprint = current
+}
+
+// disconnect closes the reconcile's connection, if it has one.
+func (s *scope) disconnect() {
+	if s.pool != nil {
+		s.pool.Close()
 	}
 }
 

@@ -105,13 +105,14 @@ func TestDatabase_RejectsReplica(t *testing.T) {
 	awaitReadyParity(t, inbox)
 }
 
-// The outage must be detected without a spec change and before the five-minute recheck.
+// The recovery must be detected without a change and before the five-minute recheck.
 func TestDatabase_DetectsUnresponsiveServer(t *testing.T) {
 	t.Parallel()
 	server := pgtest.Run(t, pgtest.Options{})
 	inbox := createManaged(t, server.NewDatabase(t), "")
 	awaitReady(t, inbox)
 	must.Succeed(t, server.Pause())
+	touch(t, inbox)
 	await(t, inbox, v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, v1alpha1.ReasonUnreachable)
 	must.Succeed(t, server.Resume())
 	awaitReady(t, inbox)

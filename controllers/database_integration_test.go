@@ -18,6 +18,7 @@ import (
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/support/wait"
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
@@ -89,10 +90,36 @@ func TestDatabase_RecoversAfterDrop(t *testing.T) {
 
 	name := pgtest.DatabaseOf(t, target)
 	must.Succeed(t, server.DropDatabase(t.Context(), name))
-	// The recheck is five minutes away, so the closed connection must trigger the reconcile.
+	touch(t, inbox) // The recheck is five minutes away.
 	awaitParity(t, inbox, v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, v1alpha1.ReasonDatabaseNotFound)
 	must.Succeed(t, server.CreateDatabase(t.Context(), name))
 	awaitReadyParity(t, inbox)
+}
+
+// The resource's server refuses connections, and keeps doing so after the Secret has changed.
+func TestDatabase_RetriesAfterBackoffOrChangedSecret(t *testing.T) {
+	t.Parallel()
+	s := newHarness(t, noTickSpec)
+	putSecret(t, s.inbox.Namespace, "url", "postgresql://app:first@127.0.0.1:1/shop")
+	const margin = time.Second
+	must.Equal(t, s.step(t).RequeueAfter, 15*time.Second+margin, "after the first attempt")
+	s.mustBe(t, v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, v1alpha1.ReasonUnreachable)
+	s.now = s.now.Add(10 * time.Second)
+	must.Equal(t, s.step(t).RequeueAfter, 5*time.Second+margin, "during the backoff")
+
+	putSecret(t, s.inbox.Namespace, "url", "postgresql://app:second@127.0.0.1:1/shop")
+	must.Equal(t, s.step(t).RequeueAfter, 15*time.Second+margin, "after an attempt with the changed Secret")
+}
+
+func TestDatabase_HoldsNoConnectionBetweenReconciles(t *testing.T) {
+	t.Parallel()
+	s := newReconciled(t, noTickSpec)
+	s.mustBe(t, v1alpha1.ConditionDatabaseReachable, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
+	conn := pgtest.Connect(t, s.target(t))
+	wait.Until(t, "the reconcile's session has exited", func() bool {
+		return pgtest.Value[int](t, conn, `SELECT count(*) FROM pg_stat_activity
+			WHERE datname = current_database() AND application_name = 'messaging-inbox'`) == 0
+	})
 }
 
 func TestDatabase_UsesRotatedSecret(t *testing.T) {

@@ -200,9 +200,14 @@ func TestPruning_StopsRunWhileWaitingForSlot(t *testing.T) {
 	s.step(t)
 	s.mustHaveJobs(t, 1)
 	config := must.Get(postgres.Parse(s.target(t))).Or(t)
-	defer s.Pools.TryAcquire("one", config)()
-	defer s.Pools.TryAcquire("two", config)()
-	s.step(t)
+	for range 2 {
+		t.Cleanup(must.Get(s.Gate.Open(t.Context(), config)).Or(t).Close)
+	}
+	before := s.inbox.ResourceVersion
+	result := s.step(t)
+	must.Equal(t, s.inbox.ResourceVersion, before, "the status is not written")
+	must.Equal(t, result.RequeueAfter, time.Second, "requeue delay")
+	must.Equal(t, *result.Priority, priorityLast, "priority")
 	s.mustHaveJobs(t, 1)
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Suspend = true })
 	s.step(t)

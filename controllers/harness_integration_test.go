@@ -67,11 +67,11 @@ func newHarnessAt(t *testing.T, spec string, now time.Time) *harness {
 	}
 	apply(t, s.inbox)
 	s.Reconciler = &Reconciler{
-		Client: kube, Live: kube, Events: s.events, Pools: postgres.NewPools(postgres.PoolOptions{}),
+		Client: kube, Live: kube, Events: s.events,
 		JobTemplate: jobs.Template{Image: "localhost/inbox:test", PullPolicy: corev1.PullNever},
 		Clock:       func() time.Time { return s.now }, Recheck: 5 * time.Minute, SlowRecheck: time.Minute,
 	}
-	t.Cleanup(s.Pools.Close)
+	s.Gate = postgres.NewGate(postgres.Limits{}, s.Clock)
 	return s
 }
 
@@ -233,9 +233,6 @@ func containsText(all []string, part string) bool {
 // exits, but only after up to ten seconds while it is idle.
 func (s *harness) flushStatistics(t *testing.T) {
 	t.Helper()
-	s.Pools.Close()
-	s.Pools = postgres.NewPools(postgres.PoolOptions{})
-	t.Cleanup(s.Pools.Close)
 	conn := pgtest.Connect(t, s.target(t))
 	wait.Until(t, "the other sessions have exited", func() bool {
 		return pgtest.Value[int](t, conn, `SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity

@@ -167,11 +167,11 @@ func (w *transcript) sample(t *testing.T) {
 	defer func() { w.observer.Close() }()
 	w.reconcileOnce(t)
 	deadline := time.Now().Add(waitTimeout)
-	for key := owner(client.ObjectKeyFromObject(w.inbox)); ; time.Sleep(20 * time.Millisecond) {
+	for key := client.ObjectKeyFromObject(w.inbox).String(); ; time.Sleep(20 * time.Millisecond) {
 		sample := w.newScope(t.Context(), w.inbox)
-		must.Succeed(t, w.connect(t.Context(), sample))
+		must.Equal(t, w.connect(t.Context(), sample), true, "admitted")
 		w.observeTransports(t.Context(), sample)
-		sample.releaseDatabase()
+		sample.disconnect()
 		if observations := sample.evaluate().Observations; observations.Complete() {
 			if !overloaded(observations) {
 				break
@@ -307,11 +307,11 @@ func (w *transcript) runAllStates(t *testing.T, password string) []string {
 func (w *transcript) resetReconciler(t *testing.T) {
 	t.Helper()
 	w.Reconciler = &Reconciler{
-		Client: kube, Live: kube, Events: w.events, Pools: postgres.NewPools(postgres.PoolOptions{}),
+		Client: kube, Live: kube, Events: w.events,
 		JobTemplate: jobs.Template{Image: "localhost/inbox:test"},
 		Clock:       func() time.Time { return w.now }, Recheck: 5 * time.Minute, SlowRecheck: time.Minute,
 	}
-	t.Cleanup(w.Pools.Close)
+	w.Gate = postgres.NewGate(postgres.Limits{}, w.Clock)
 }
 
 // Apart from times, the operator's output must be identical for every password, so that it reveals

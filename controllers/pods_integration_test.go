@@ -149,8 +149,8 @@ func TestPodStart_RecreatesMigrationOnSpecChange(t *testing.T) {
 	migrate := func() (string, string) {
 		t.Helper()
 		current := s.newScope(t.Context(), s.inbox)
-		defer current.releaseDatabase()
-		must.Succeed(t, s.connect(t.Context(), current))
+		defer current.disconnect()
+		must.Equal(t, s.connect(t.Context(), current), true, "admitted")
 		building, failure := s.migrateInJob(testLogContext(t), current, plan)
 		if failure != nil {
 			return failure.Reason, failure.Message

@@ -2,20 +2,21 @@ package controllers
 
 import (
 	"context"
-	"fmt"
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/util/workqueue"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
-	"sigs.k8s.io/controller-runtime/pkg/manager"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/broker/probe"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/credentials"
 	"github.com/messaginginbox/operator/internal/observe"
+	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 )
 
@@ -27,16 +28,18 @@ func (r *Reconciler) observeTransports(ctx context.Context, s *scope) {
 	targets, results := observe.ProbeTargets(&s.Inbox.Spec,
 		func(queue runconfig.Queue) (probe.Target, error) { return r.target(ctx, s, queue.Queue) })
 	if r.observer != nil { // nil without a manager
-		results = append(results, r.observer.Results(owner(client.ObjectKeyFromObject(s.Inbox)), targets)...)
+		results = append(results, r.observer.Results(client.ObjectKeyFromObject(s.Inbox).String(), targets)...)
 	}
 	s.Facts.Probes = results
 }
 
-// target resolves a queue from its Secrets. A Doctrine queue in another database has a pool of its own.
+// target resolves a queue from its Secrets.
 func (r *Reconciler) target(ctx context.Context, s *scope, queue credentials.Queue) (probe.Target, error) {
 	resolver := r.resolver(ctx, s.Inbox)
 	resolver.Inbox = s.config
-	return resolver.Target(queue, s.Contract.Schema, r.Pools, owner(client.ObjectKeyFromObject(s.Inbox))+"/"+queue.Name)
+	target, err := resolver.Target(queue, s.Contract.Schema)
+	target.Limits = postgres.Short()
+	return target, err
 }
 
 // queuesEmpty reports whether the table of a Doctrine transport is known to hold no message.
@@ -51,24 +54,20 @@ func (r *Reconciler) queuesEmpty(ctx context.Context, s *scope, transport *v1alp
 	return empty
 }
 
-// startObserver runs probes for the manager's lifetime. Changed results trigger a reconcile.
-func (r *Reconciler) startObserver(operator ctrl.Manager, notifications *notifier) error {
-	r.observer = probe.NewObserver(observeInterval, r.Clock, notifications.notify)
-	err := operator.Add(manager.RunnableFunc(func(ctx context.Context) error {
-		<-ctx.Done()
-		notifications.end()
-		r.observer.Close()
-		return nil
-	}))
-	if err != nil {
-		return fmt.Errorf("adding the transport observer: %w", err)
-	}
+// startObserver runs probes until ctx ends, and enqueues each resource whose results change. It is a
+// source of the controller, which starts its sources before its first reconcile.
+func (r *Reconciler) startObserver(ctx context.Context, queue workqueue.TypedRateLimitingInterface[ctrl.Request]) error {
+	r.observer = probe.NewObserver(observeInterval, r.Clock, func(owner string) {
+		namespace, name, _ := strings.Cut(owner, "/")
+		queue.Add(ctrl.Request{NamespacedName: types.NamespacedName{Namespace: namespace, Name: name}})
+	})
+	context.AfterFunc(ctx, r.observer.Close)
 	return nil
 }
 
 // forgetTransports stops probing a resource's transports.
 func (r *Reconciler) forgetTransports(name types.NamespacedName) {
 	if r.observer != nil {
-		r.observer.Forget(owner(name))
+		r.observer.Forget(name.String())
 	}
 }

@@ -46,8 +46,8 @@ type Reconciler struct {
 	Live client.Reader
 	// Events records Kubernetes events.
 	Events events.EventRecorder
-	// Pools holds the database connection pools, which resources share.
-	Pools *postgres.Pools
+	// Gate opens the database connection of each reconcile.
+	Gate *postgres.Gate
 	// JobTemplate holds the operator's image and the settings that Jobs inherit.
 	JobTemplate jobs.Template
 	// Clock returns the current time.
@@ -57,8 +57,6 @@ type Reconciler struct {
 	// SlowRecheck is the interval for resources that need a manual fix. Some fixes, such as a GRANT,
 	// trigger no event.
 	SlowRecheck time.Duration
-	// PingInterval is the interval between health probes of each database. If zero, it is 10 seconds.
-	PingInterval time.Duration
 	// SecretsUnwatched disables the Secret watch, so only the get permission is required. A changed
 	// Secret takes effect at the next recheck.
 	SecretsUnwatched bool
@@ -83,9 +81,8 @@ func (r *Reconciler) wallTime() time.Time {
 	return r.wallClock()
 }
 
-// connectRecheck is the requeue delay in case the notification of a finished connection attempt,
-// or of a free slot, is missed. An attempt takes at most five seconds per host.
-const connectRecheck = 30 * time.Second
+// busyRecheck is the requeue delay of a reconcile that the gate did not admit.
+const busyRecheck = time.Second
 
 // timeLimit is the timeout of one reconcile. Applying a plan, the slowest step, has its own timeouts.
 const timeLimit = 2 * time.Minute
@@ -124,11 +121,11 @@ func (r *Reconciler) reconcile(statusCtx context.Context, inbox *v1alpha1.Messag
 	ctx, cancel := context.WithTimeout(statusCtx, timeLimit) // The status is written even after the limit.
 	defer cancel()
 	s := r.newScope(ctx, inbox)
-	defer s.releaseDatabase()
-	if r.connect(ctx, s) != nil {
-		// Write no conditions, so that the status does not flap at each start. The database watch
-		// triggers the next reconcile.
-		return ctrl.Result{RequeueAfter: connectRecheck}, r.stopRunOfOldSpec(ctx, s)
+	defer s.disconnect()
+	if !r.connect(ctx, s) {
+		// Write no conditions, because nothing was observed. At a higher priority, the resources of one
+		// busy server could take turns on all workers and keep the others waiting.
+		return ctrl.Result{RequeueAfter: busyRecheck, Priority: new(priorityLast)}, r.stopRunOfOldSpec(ctx, s)
 	}
 	if err := r.findLeaseID(ctx, s); err != nil {
 		return ctrl.Result{}, err
@@ -172,7 +169,7 @@ func (r *Reconciler) decide(ctx context.Context, s *scope) *policy.Decision {
 }
 
 // Work queue priorities. Changed resources come first, then scheduled reconciles, then the
-// initial list (-100 in controller-runtime), then resources with an unreachable server.
+// initial list (-100 in controller-runtime), then resources with an unreachable or busy server.
 const (
 	priorityDue  = -10
 	priorityLast = -200
@@ -196,8 +193,7 @@ func (r *Reconciler) CheckLiveness(*http.Request) error {
 
 // forget drops the in-memory state of a resource.
 func (r *Reconciler) forget(name types.NamespacedName) {
-	r.forgetTransports(name) // first, so that no new probe opens a pool again
-	r.Pools.Forget(owner(name))
+	r.forgetTransports(name)
 	r.memories.Delete(name)
 	r.Metrics.Forget(name.Namespace, name.Name)
 }
@@ -235,7 +231,7 @@ func needsManualFix(status *v1alpha1.MessagingInboxStatus, handlers []policy.Han
 }
 
 // transientError returns an error if the work queue should retry with backoff. Failures that need
-// a manual fix wait for a Secret change or SlowRecheck, and unresponsive servers have their own
+// a manual fix wait for a Secret change or SlowRecheck, and unreachable servers have their own
 // backoff.
 func (r *Reconciler) transientError(s *scope) error {
 	if r.serverBackoff(s) > 0 {
@@ -249,13 +245,10 @@ func (r *Reconciler) transientError(s *scope) error {
 	return nil
 }
 
-// serverBackoff returns the time until an unresponsive server is retried, or 0.
+// serverBackoff returns the time until an unreachable server is retried, or 0.
 func (r *Reconciler) serverBackoff(s *scope) time.Duration {
 	if s.config == nil || s.DB != nil {
 		return 0
 	}
-	return r.Pools.RetryAfter(s.config)
+	return r.Gate.RetryAfter(s.config)
 }
-
-// owner returns the key of a resource's connection pool.
-func owner(name types.NamespacedName) string { return name.String() }

@@ -54,7 +54,7 @@ func (r *Reconciler) apply(ctx context.Context, s *scope) *errclass.Failure {
 		return failure
 	}
 	after, err := func() (dbschema.Observed, error) {
-		defer release() // before the inspection needs a pooled session
+		defer release() // before the inspection needs the reconcile's connection
 		return dbschema.Apply(ctx, connection, s.Contract, s.Verdict.Plan.Digest(), dbschema.ApplyOptions{BuildTimeout: inlineBuildTimeout})
 	}()
 	switch {
@@ -72,10 +72,9 @@ func hasMigrationRole(spec *v1alpha1.MessagingInboxSpec) bool {
 	return spec.Database.MigrationSecretRef != nil && *spec.Database.MigrationSecretRef != spec.Database.SecretRef
 }
 
-// migrationSession returns a session of the migration role. Creating a table uses a pooled session,
-// whose catalog cache is warm. A change to an existing table can outlast the pool's response
-// timeout, so it gets a dedicated connection without that timeout. So does a separate migration
-// role.
+// migrationSession returns a session of the migration role. Creating a table uses the reconcile's
+// connection. A change to an existing table can outlast that connection's response timeout, so it
+// gets a dedicated connection without that timeout. So does a separate migration role.
 func (r *Reconciler) migrationSession(ctx context.Context, s *scope) (*pgx.Conn, func(), *errclass.Failure) {
 	if !s.Table.Exists && !hasMigrationRole(&s.Inbox.Spec) {
 		pooled, err := s.pool.Acquire(ctx)

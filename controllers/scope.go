@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/jackc/pgx/v5/pgxpool"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -23,9 +22,7 @@ type scope struct {
 	now time.Time
 
 	config *postgres.Config
-	pool   *pgxpool.Pool
-	// releaseSlot releases the database slot. It is nil if no slot is held.
-	releaseSlot func()
+	pool   *postgres.Pool
 	// pollPods is true if a pod may start or exit without causing a Job event.
 	pollPods bool
 }
@@ -39,6 +36,8 @@ type memory struct {
 	uid types.UID
 	// leaseID is empty until the namespace has been read.
 	leaseID string
+	// fingerprint identifies the connection that the last reconcile used.
+	fingerprint string
 	observe.Memory
 }
 

@@ -2,7 +2,6 @@ package controllers
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -17,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/controllers/jobs"
@@ -42,15 +42,11 @@ func (r *Reconciler) SetupWithManager(ctx context.Context, manager ctrl.Manager,
 	if err := addIndexes(ctx, manager); err != nil {
 		return err
 	}
-	notifications := newNotifier()
-	if err := errors.Join(r.startObserver(manager, notifications), r.startDatabaseWatch(manager, notifications)); err != nil {
-		return err
-	}
 	changed := predicate.Or[client.Object](predicate.GenerationChangedPredicate{}, predicate.AnnotationChangedPredicate{})
 	controlled := ctrl.NewControllerManagedBy(manager).
 		For(&v1alpha1.MessagingInbox{}, builder.WithPredicates(changed)).
 		Owns(&batchv1.Job{}, builder.WithPredicates(jobs.Events())).
-		WatchesRawSource(notifications.source()).
+		WatchesRawSource(source.Func(r.startObserver)).
 		WithOptions(controller.Options{
 			MaxConcurrentReconciles: maxConcurrent,
 			RateLimiter: workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](

@@ -103,11 +103,10 @@ func runManager(
 	configure(&options)
 	operator, err := ctrl.NewManager(restConfig, options)
 	must.Succeed(t, err)
-	pools := postgres.NewPools(postgres.PoolOptions{})
 	reconciler := &Reconciler{
 		Client: operator.GetClient(), Live: operator.GetAPIReader(), Events: operator.GetEventRecorder(jobs.ManagedBy),
-		Pools: pools, JobTemplate: jobs.Template{Image: "localhost/inbox:test"}, Clock: time.Now, Recheck: 5 * time.Minute,
-		SlowRecheck: slowRecheck, PingInterval: time.Second, Metrics: managerMetrics,
+		JobTemplate: jobs.Template{Image: "localhost/inbox:test"}, Clock: time.Now, Recheck: 5 * time.Minute,
+		SlowRecheck: slowRecheck, Gate: postgres.NewGate(postgres.Limits{}, time.Now), Metrics: managerMetrics,
 	}
 	change(reconciler)
 	must.Succeed(t, reconciler.SetupWithManager(ctx, operator, DefaultConcurrency))
@@ -118,7 +117,6 @@ func runManager(
 		if err := <-done; err != nil {
 			t.Error(err)
 		}
-		pools.Close()
 	})
 	t.Cleanup(end)
 	return end

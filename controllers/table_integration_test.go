@@ -25,10 +25,9 @@ import (
 func (s *harness) restart(t *testing.T) {
 	t.Helper()
 	s.Reconciler = &Reconciler{
-		Client: kube, Live: kube, Events: s.events, Pools: postgres.NewPools(postgres.PoolOptions{}), JobTemplate: s.JobTemplate,
+		Client: kube, Live: kube, Events: s.events, Gate: postgres.NewGate(postgres.Limits{}, s.Clock), JobTemplate: s.JobTemplate,
 		Clock: s.Clock, Recheck: s.Recheck, SlowRecheck: s.SlowRecheck,
 	}
-	t.Cleanup(s.Pools.Close)
 }
 
 // stepUntil reconciles until done returns true, because table statistics lag.

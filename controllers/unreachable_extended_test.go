@@ -52,15 +52,12 @@ func TestDatabase_UnreachableServersDoNotBlockOthers(t *testing.T) {
 	apply(t, before)
 
 	// With these timeouts, waiting for just a few dead databases would fail the test.
-	pools := postgres.NewPools(postgres.PoolOptions{
-		Limits: postgres.Limits{ConnectTimeout: time.Minute, ResponseTimeout: time.Minute},
-	})
-	t.Cleanup(pools.Close)
+	gate := postgres.NewGate(postgres.Limits{ConnectTimeout: time.Minute, ResponseTimeout: time.Minute}, time.Now)
 	started := time.Now()
 	// Set the manager's clock to five seconds before the next tick.
 	offset := started.Truncate(time.Minute).Add(55 * time.Second).Sub(started)
 	startManagerAs(t, apiConfig, func(r *Reconciler) {
-		r.Pools = pools
+		r.Gate = gate
 		r.Clock = func() time.Time { return time.Now().Add(offset) }
 	}, namespace)
 

@@ -59,15 +59,15 @@ func TestTemplate_MountsOnlySecretsOfRole(t *testing.T) {
 	prune, files := mountSecrets(t, Template{}.Prune(inbox, config), secrets)
 	must.Equal(t, files, "app/DATABASE_URL ca/ca.crt pruner/user redis/url")
 	must.Equal(t, must.Get(prune.Database()).Or(t).String(), "pg:5432/shop as pruner")
-	must.Equal(t, must.Get(prune.Target(queues[0], "", nil)).Or(t).Broker(), "pg:5432/shop as app")
-	must.Equal(t, must.Get(prune.Target(queues[1], "", nil)).Or(t).CA.Pool().Equal(tlscert.ParseCABundle([]byte(ca)).Pool()), true)
+	must.Equal(t, must.Get(prune.Target(queues[0], "")).Or(t).Broker(), "pg:5432/shop as app")
+	must.Equal(t, must.Get(prune.Target(queues[1], "")).Or(t).CA.Pool().Equal(tlscert.ParseCABundle([]byte(ca)).Pool()), true)
 
 	migrate, files := mountSecrets(t, Template{}.Migrate(inbox, runconfig.Contract(&inbox.Spec), dbschema.Plan{}), secrets)
 	must.Equal(t, files, "ca/ca.crt owner/user")
 	must.Equal(t, must.Get(migrate.Database()).Or(t).User(), "owner")
 
 	empty, _ := mountSecrets(t, Template{}.Prune(inbox, config), nil)
-	must.Get(empty.Target(queues[1], "", nil)).Fails(t, `Secret redis: the key "url" has no value`)
+	must.Get(empty.Target(queues[1], "")).Fails(t, `Secret redis: the key "url" has no value`)
 }
 
 var emptyRun = runconfig.Config{Version: runconfig.Version, Prune: &runconfig.Prune{}}

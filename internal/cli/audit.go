@@ -153,7 +153,7 @@ func (a *auditFlags) options(inbox *v1alpha1.MessagingInbox, env runconfig.Env) 
 	options.Table = config.Table
 	options.Retention = min(policy.Period(&inbox.Spec), inbox.Spec.Retention.ApplicationPeriod.Duration())
 	if len(config.Prune.Queues) > 0 {
-		options.Targets = func(pools *postgres.Pools) ([]probe.Target, error) { return runner.ScanTargets(config, env, pools) }
+		options.Targets = func() ([]probe.Target, error) { return runner.ScanTargets(config, env, postgres.Limits{}) }
 	}
 	options.Named = policy.NamedTables(&inbox.Spec)
 	options.FailureQueues = append(options.FailureQueues, failureQueues(&inbox.Spec)...)

@@ -160,10 +160,10 @@ func QueueOf(t *v1alpha1.Transport) Queue {
 	return queue
 }
 
-// Target returns the connection to a queue. A Doctrine queue uses pools on behalf of owner.
-// inboxSchema is the schema of the inbox table, or "" if that is unknown.
-func (r Resolver) Target(queue Queue, inboxSchema string, pools *postgres.Pools, owner string) (probe.Target, error) {
-	target, err := r.connectQueue(queue, pools, owner)
+// Target returns the connection to a queue. inboxSchema is the schema of the inbox table, or "" if
+// that is unknown.
+func (r Resolver) Target(queue Queue, inboxSchema string) (probe.Target, error) {
+	target, err := r.connectQueue(queue)
 	if err != nil {
 		return probe.Target{}, err
 	}
@@ -174,7 +174,7 @@ func (r Resolver) Target(queue Queue, inboxSchema string, pools *postgres.Pools,
 	return target, nil
 }
 
-func (r Resolver) connectQueue(queue Queue, pools *postgres.Pools, owner string) (probe.Target, error) {
+func (r Resolver) connectQueue(queue Queue) (probe.Target, error) {
 	observe := queue.Observe
 	place := probe.Place{Queue: observe.Queue, Group: observe.Group, Table: string(observe.Table)}
 	secret := brokerKeys(observe.SecretRef)
@@ -206,7 +206,7 @@ func (r Resolver) connectQueue(queue Queue, pools *postgres.Pools, owner string)
 	if err != nil {
 		return probe.Target{}, err
 	}
-	return probe.NewDoctrineTarget(queue.Name, url, place, config, pools, owner)
+	return probe.NewDoctrineTarget(queue.Name, url, place, config)
 }
 
 // otherDatabase returns the connection of a queue with its own database URL. It inherits the inbox's

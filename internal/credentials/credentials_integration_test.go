@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/broker/probe"
@@ -116,8 +117,6 @@ func TestDatabase_Authentication(t *testing.T) {
 func TestTarget_InheritsCAForOtherDatabase(t *testing.T) {
 	server := pgtest.Run(t, pgtest.Options{TLS: true, HBA: []string{"hostnossl all all all reject"}})
 	bare, _, _ := strings.Cut(server.URL("postgres"), "?")
-	pools := postgres.NewPools(postgres.PoolOptions{})
-	t.Cleanup(pools.Close)
 	right, wrong := &reference{Name: "ca"}, &reference{Name: "ca", Key: "wrong"}
 	bundles := map[string]string{"ca.crt": string(server.CAPEM()), "wrong": string(certificates.New(t).PEM)}
 	for name, test := range map[string]struct {
@@ -135,7 +134,10 @@ func TestTarget_InheritsCAForOtherDatabase(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := secrets{"queue": {"url": test.url}, "ca": bundles}.resolver(v1alpha1.DatabaseSpec{CASecretRef: test.inbox})
 			observe := v1alpha1.ObserveSpec{SecretRef: &reference{Name: "queue"}, CASecretRef: test.own}
-			_, err := must.Get(r.Target(Queue{Type: redelivery.Doctrine, Observe: observe}, "", pools, name)).Or(t).Open(t.Context())
+			pool, err := must.Get(r.Target(Queue{Type: redelivery.Doctrine, Observe: observe}, "")).Or(t).Open(t.Context())
+			if err == nil {
+				pool.Close()
+			}
 			must.Contain(t, fmt.Sprint(err), test.want)
 		})
 	}
@@ -156,19 +158,17 @@ func TestResolver_SeparatesNamespaces(t *testing.T) {
 	}.resolver(v1alpha1.DatabaseSpec{})
 	other := shop
 	other.Dialer.Namespace = "other"
-	pools := postgres.NewPools(postgres.PoolOptions{})
-	t.Cleanup(pools.Close)
 
 	ours, theirs := must.Get(shop.Database(nil)).Or(t), must.Get(other.Database(nil)).Or(t)
-	must.Get(pools.Get(t.Context(), "shop/a", ours)).Or(t)
-	must.Get(pools.Get(t.Context(), "other/a", theirs)).Fails(t, `"postgres" does not resolve`)
-	for i := range 3 {
-		must.Equal(t, pools.TryAcquire(fmt.Sprint("other/", i), theirs) != nil, i < 2, "slot", i)
+	gate := postgres.NewGate(postgres.Limits{}, time.Now)
+	must.Get(gate.Open(t.Context(), theirs)).Fails(t, `"postgres" does not resolve`)
+	for range 2 { // Their outage is not ours. We take all slots of our database.
+		t.Cleanup(must.Get(gate.Open(t.Context(), ours)).Or(t).Close)
 	}
-	must.Equal(t, pools.TryAcquire("shop/a", ours) != nil, true, "slot in another namespace")
+	must.Get(gate.Open(t.Context(), theirs)).Fails(t, `"postgres" does not resolve`) // They still get a slot.
 
 	secret := &reference{Name: "redis"}
 	queue := Queue{Type: redelivery.Redis, Observe: v1alpha1.ObserveSpec{SecretRef: secret, CASecretRef: secret}}
-	must.Get(probe.Probe(t.Context(), must.Get(shop.Target(queue, "", nil, "")).Or(t))).Fails(t, "has no stream")
-	must.Get(probe.Probe(t.Context(), must.Get(other.Target(queue, "", nil, "")).Or(t))).Fails(t, "cannot be resolved")
+	must.Get(probe.Probe(t.Context(), must.Get(shop.Target(queue, "")).Or(t))).Fails(t, "has no stream")
+	must.Get(probe.Probe(t.Context(), must.Get(other.Target(queue, "")).Or(t))).Fails(t, "cannot be resolved")
 }

@@ -72,13 +72,13 @@ func TestTarget_RejectsUnknownDatabase(t *testing.T) {
 	queue := Queue{Type: redelivery.Doctrine, Observe: v1alpha1.ObserveSpec{SecretRef: &reference{Name: "queue"}}}
 	data := secrets{"db": {"url": "postgresql://u@h/d"}, "queue": {"url": "doctrine://default?queue_name=failed"}}
 	r := data.resolver(v1alpha1.DatabaseSpec{})
-	must.Equal(t, must.Get(r.Target(queue, "", nil, "")).Or(t).InInboxDatabase(), true)
+	must.Equal(t, must.Get(r.Target(queue, "")).Or(t).InInboxDatabase(), true)
 
 	for _, test := range []struct{ url, want string }{
 		{" \n", "no value"},
 		{"doctrine://legacy?queue_name=failed", "use its PostgreSQL URL"},
 	} {
 		data["queue"]["url"] = test.url
-		must.Get(r.Target(queue, "", nil, "")).Fails(t, "Secret queue", test.want)
+		must.Get(r.Target(queue, "")).Fails(t, "Secret queue", test.want)
 	}
 }

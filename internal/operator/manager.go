@@ -22,7 +22,6 @@ import (
 	"k8s.io/klog/v2"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/healthz"
-	"sigs.k8s.io/controller-runtime/pkg/manager"
 	ctrlmetrics "sigs.k8s.io/controller-runtime/pkg/metrics"
 	"sigs.k8s.io/controller-runtime/pkg/metrics/filters"
 	"sigs.k8s.io/controller-runtime/pkg/metrics/server"
@@ -189,18 +188,16 @@ func (o managerOptions) metricsServer() server.Options {
 	}
 }
 
-// setup adds the controller, the pool cleanup and the health probes to the manager.
+// setup adds the controller and the health probes to the manager.
 func setup(
 	ctx context.Context, mgr ctrl.Manager, template jobs.Template, selector labels.Selector,
 	collector *metrics.Collector, o managerOptions,
 ) error {
-	// Keep pools open between reconciles: a closed pool cannot detect a lost connection.
-	pools := postgres.NewPools(postgres.PoolOptions{Limits: postgres.Short(), IdleTimeout: max(10*time.Minute, 2*o.recheck)})
 	reconciler := &controllers.Reconciler{
 		Client:           mgr.GetClient(),
 		Live:             mgr.GetAPIReader(),
 		Events:           mgr.GetEventRecorder(jobs.ManagedBy),
-		Pools:            pools,
+		Gate:             postgres.NewGate(postgres.Short(), time.Now),
 		JobTemplate:      template,
 		Clock:            time.Now,
 		Recheck:          o.recheck,
@@ -211,9 +208,6 @@ func setup(
 	}
 	if err := reconciler.SetupWithManager(ctx, mgr, o.maxConcurrent); err != nil {
 		return err
-	}
-	if err := mgr.Add(closeIdlePools(pools)); err != nil {
-		return fmt.Errorf("adding the pool cleanup: %w", err)
 	}
 	if err := mgr.AddHealthzCheck("reconciles", reconciler.CheckLiveness); err != nil {
 		return fmt.Errorf("adding the health probe: %w", err)
@@ -233,23 +227,6 @@ func cacheSynced(mgr ctrl.Manager) healthz.Checker {
 			return errors.New("the cache has not synced yet")
 		}
 		return nil
-	}
-}
-
-// closeIdlePools closes idle pools every minute, and all pools at shutdown.
-func closeIdlePools(pools *postgres.Pools) manager.RunnableFunc {
-	return func(ctx context.Context) error {
-		defer pools.Close()
-		ticker := time.NewTicker(time.Minute)
-		defer ticker.Stop()
-		for {
-			select {
-			case <-ctx.Done():
-				return nil
-			case <-ticker.C:
-				pools.CloseIdle()
-			}
-		}
 	}
 }
 

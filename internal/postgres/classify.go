@@ -13,7 +13,6 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
-	"github.com/jackc/puddle/v2"
 
 	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/egress"
@@ -179,10 +178,6 @@ func classifyNetwork(err error) errclass.Failure {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, net.ErrClosed),
 		errors.Is(err, pgconn.ErrConnClosed):
 		return unreachable("the connection was lost: if this persists, check the logs of the server and any proxy")
-	case strings.Contains(err.Error(), "too many failed attempts acquiring connection"): // pgxpool has no sentinel
-		return unreachable("several connections in a row were lost: check the logs of the server and any proxy")
-	case errors.Is(err, errClosed), errors.Is(err, puddle.ErrClosedPool):
-		return unreachable("the connection pool was closed or replaced; the operation can be retried")
 	default:
 		return transient(errclass.ReasonUnexpectedError, unexpected+display.Printable(err.Error()))
 	}

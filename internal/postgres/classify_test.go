@@ -13,7 +13,6 @@ import (
 	"testing"
 
 	"github.com/jackc/pgx/v5/pgconn"
-	"github.com/jackc/puddle/v2"
 
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -109,11 +108,6 @@ func TestClassify_OtherErrors(t *testing.T) {
 		{"canceled context", context.Canceled, errclass.Transient, errclass.ReasonUnexpectedError, "canceled"},
 		{"lost connection", io.ErrUnexpectedEOF, errclass.Transient, errclass.ReasonUnreachable, "the connection was lost"},
 		{"closed connection", pgconn.ErrConnClosed, errclass.Transient, errclass.ReasonUnreachable, "the connection was lost"},
-		{"all pooled connections lost",
-			errors.New("pgxpool: too many failed attempts acquiring connection; likely bug in PrepareConn, " +
-				"BeforeAcquire, or ShouldPing hook"),
-			errclass.Transient, errclass.ReasonUnreachable, "several connections in a row were lost"},
-		{"closed pool", puddle.ErrClosedPool, errclass.Transient, errclass.ReasonUnreachable, "pool was closed"},
 		{"expired certificate", x509.CertificateInvalidError{Cert: &x509.Certificate{}, Reason: x509.Expired},
 			errclass.WaitingOnUser, errclass.ReasonTLSFailed, "expired"},
 		{"TLS alert", errors.New("remote error: tls: protocol version not supported"), errclass.WaitingOnUser,

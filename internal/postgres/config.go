@@ -1,5 +1,5 @@
-// Package postgres connects to PostgreSQL. It parses connection URLs, manages bounded connection
-// pools, limits and redacts server responses, classifies errors, and runs shared catalog queries.
+// Package postgres connects to PostgreSQL. It parses connection URLs, limits the manager's
+// connections, bounds and redacts server responses, classifies errors, and runs shared catalog queries.
 package postgres
 
 import (

@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -145,6 +147,8 @@ type ConnectError struct {
 	cause  error
 	// timeout is the connection timeout that applied. It is zero if the caller stopped waiting first.
 	timeout time.Duration
+	// dialed is true if a host accepted a TCP connection, so that a later step failed.
+	dialed bool
 }
 
 func (e *ConnectError) Error() string { return Classify(e).Message }
@@ -163,20 +167,43 @@ func (e *ConnectError) Unwrap() error { return e.cause }
 // statement (pgx.QueryExecModeExec), so they also work in PgBouncer's transaction mode.
 // The Go types determine the types of parameters: cast in SQL where another type is wanted.
 func (c *Config) Connect(ctx context.Context, limits Limits) (*pgx.Conn, error) {
+	return connect(ctx, c, limits, pgx.ConnectConfig)
+}
+
+// connect calls open, and once more without the limits if a pooler refuses them.
+func connect[T any](
+	ctx context.Context, c *Config, limits Limits, open func(context.Context, *pgx.ConnConfig) (*T, error),
+) (*T, error) {
 	dialCtx, cancel := context.WithTimeout(ctx, c.dialTimeout(limits))
 	defer cancel()
-	conn, err := pgx.ConnectConfig(dialCtx, c.connConfig(limits, false))
+	config := c.connConfig(limits, false)
+	dialed := watchDials(config)
+	opened, err := open(dialCtx, config)
 	if refusesStartupParameter(err) {
-		conn, err = pgx.ConnectConfig(dialCtx, c.connConfig(limits, true))
+		opened, err = open(dialCtx, c.connConfig(limits, true))
 	}
-	switch {
-	case err == nil:
-		return conn, nil
-	case ctx.Err() != nil:
-		return nil, &ConnectError{config: c, cause: err}
-	default:
-		return nil, &ConnectError{config: c, cause: err, timeout: c.ConnectTimeout(limits)}
+	if err == nil {
+		return opened, nil
 	}
+	failure := &ConnectError{config: c, cause: err, dialed: dialed.Load()}
+	if ctx.Err() == nil {
+		failure.timeout = c.ConnectTimeout(limits)
+	}
+	return nil, failure
+}
+
+// watchDials returns a flag that is set once any host of config accepts a TCP connection.
+func watchDials(config *pgx.ConnConfig) *atomic.Bool {
+	dialed := new(atomic.Bool)
+	dial := config.DialFunc
+	config.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := dial(ctx, network, address)
+		if err == nil {
+			dialed.Store(true)
+		}
+		return conn, err
+	}
+	return dialed
 }
 
 // connConfig returns the pgx configuration. If pooler is true, it omits the startup parameters that

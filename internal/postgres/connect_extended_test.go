@@ -53,7 +53,7 @@ func TestConnect_OverridesOutputFormats(t *testing.T) {
 			for route, url := range map[string]string{"direct": direct, "through PgBouncer": pooler.URL(name)} {
 				t.Run(route, func(t *testing.T) {
 					assertDecodesTimes(t, connect.Open(t, url))
-					assertDecodesTimes(t, mustGet(t, newPools(t, postgres.PoolOptions{}), "a", connect.Config(t, url)))
+					assertDecodesTimes(t, mustOpen(t, connect.Config(t, url), postgres.Limits{}))
 				})
 			}
 		})

@@ -125,8 +125,7 @@ func TestConnect_GetsPastSilentAddress(t *testing.T) {
 		return err == nil && conn.Close(t.Context()) == nil
 	})
 	wait.Until(t, "a pool", func() bool {
-		_, err := newPools(t, postgres.PoolOptions{}).Await(t.Context(), "a", c)
-		return err == nil
+		return readFacts(t.Context(), c, postgres.Limits{}) == nil
 	})
 }
 

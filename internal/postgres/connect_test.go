@@ -27,11 +27,8 @@ func TestConnectTimeout_FollowsLongerURLOnlyOutsideManager(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := must.Get(Parse("postgresql://u@" + test.target)).Or(t)
-			ofPools := NewPools(PoolOptions{Limits: test.limits}).options.Limits
-			for _, limits := range []Limits{test.limits, ofPools} {
-				must.Equal(t, c.connConfig(limits, false).ConnectTimeout, test.perAddress, "timeout of an address")
-				must.Equal(t, c.dialTimeout(limits), test.whole, "timeout of the attempt")
-			}
+			must.Equal(t, c.connConfig(test.limits, false).ConnectTimeout, test.perAddress, "timeout of an address")
+			must.Equal(t, c.dialTimeout(test.limits), test.whole, "timeout of the attempt")
 		})
 	}
 }

@@ -3,7 +3,6 @@
 package postgres_test
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -33,15 +32,14 @@ func hostileLimits() postgres.Limits {
 
 // Each hostile server must fail in time, with a message that names the server but does not quote it.
 // Meanwhile memory stays bounded, and every query to a healthy database succeeds.
-func TestPools_IsolateHostileServers(t *testing.T) {
+func TestOpen_IsolatesHostileServers(t *testing.T) {
 	addresses := hostile.Run(t, hostile.Postgres())
 	// Only the hostile URLs have a short connect timeout, so that a busy machine cannot fail the healthy
 	// database. The response timeout applies to both.
 	limits := postgres.Short()
 	limits.ConnectTimeout, limits.ResponseTimeout = time.Minute, 5*time.Second
-	p := newPools(t, postgres.PoolOptions{Limits: limits})
 	healthy := connect.Config(t, pgtest.Shared(t).NewDatabase(t))
-	must.Succeed(t, readFacts(t.Context(), p, "healthy", healthy))
+	must.Succeed(t, readFacts(t.Context(), healthy, limits))
 	retained := hostile.PeakLiveHeap(func() {
 		var group sync.WaitGroup
 		for name, address := range addresses {
@@ -54,10 +52,10 @@ func TestPools_IsolateHostileServers(t *testing.T) {
 			if strings.HasPrefix(name, "query") {
 				timeout = limits.ResponseTimeout
 			}
-			group.Go(func() { mustFailCleanly(t, p, name, address, c, timeout) })
+			group.Go(func() { mustFailCleanly(t, name, address, c, limits, timeout) })
 		}
 		for range 20 {
-			if err := readFacts(t.Context(), p, "healthy", healthy); err != nil {
+			if err := readFacts(t.Context(), healthy, limits); err != nil {
 				t.Errorf("the healthy database failed: %v", err)
 			}
 			time.Sleep(50 * time.Millisecond) // spreads the queries over the attack
@@ -89,9 +87,9 @@ func waitedFor(run func()) (waited time.Duration) {
 	}
 }
 
-func mustFailCleanly(t *testing.T, p *postgres.Pools, name, address string, c *postgres.Config, timeout time.Duration) {
+func mustFailCleanly(t *testing.T, name, address string, c *postgres.Config, limits postgres.Limits, timeout time.Duration) {
 	var err error
-	waited := waitedFor(func() { err = readFacts(t.Context(), p, name, c) })
+	waited := waitedFor(func() { err = readFacts(t.Context(), c, limits) })
 	if err == nil {
 		t.Errorf("%s: got no error", name)
 		return
@@ -113,44 +111,22 @@ func mustFailCleanly(t *testing.T, p *postgres.Pools, name, address string, c *p
 }
 
 // There is one server per concurrent reconcile, and each sends the largest allowed message.
-func TestPools_LimitConcurrentLargeResponses(t *testing.T) {
+func TestOpen_LimitsConcurrentLargeResponses(t *testing.T) {
 	servers := map[string]hostile.Behavior{}
 	for i := range 32 {
 		servers[fmt.Sprint(i)] = hostile.Postgres()["query: unfinished 1 MB row"]
 	}
-	p := newPools(t, postgres.PoolOptions{Limits: hostileLimits()})
 	addresses := hostile.Run(t, servers)
 	retained := hostile.PeakLiveHeap(func() {
 		var group sync.WaitGroup
 		for name, address := range addresses {
 			c := connect.Config(t, "postgresql://inbox:Xk29-fqLm-77@"+address+"/shop?sslmode=disable")
-			group.Go(func() { mustFailCleanly(t, p, name, address, c, hostileTimeout) })
+			group.Go(func() { mustFailCleanly(t, name, address, c, hostileLimits(), hostileTimeout) })
 		}
 		group.Wait()
 	})
 	t.Logf("%d servers retained %d KiB", len(addresses), retained>>10)
 	if retained > maxRetained {
 		t.Errorf("retained %d MiB, want at most %d", retained>>20, maxRetained>>20)
-	}
-}
-
-// An owner that got ErrConnecting must get a result after its notification. Otherwise its resource
-// would never get a condition.
-func TestGet_ReportsResultForHostileServers(t *testing.T) {
-	t.Parallel()
-	p := newPools(t, postgres.PoolOptions{Limits: hostileLimits(), Clock: new(manualClock).now})
-	notified := startWatch(t, p)
-	connecting := map[string]*postgres.Config{}
-	for name, address := range hostile.Run(t, hostile.Postgres()) {
-		c := connect.Config(t, "postgresql://inbox:Xk29-fqLm-77@"+address+"/shop")
-		if _, err := p.Get(t.Context(), name, c); errors.Is(err, postgres.ErrConnecting) {
-			connecting[name] = c
-		}
-	}
-	for range connecting {
-		name := <-notified
-		if _, err := p.Get(t.Context(), name, connecting[name]); errors.Is(err, postgres.ErrConnecting) {
-			t.Errorf("%s: got ErrConnecting again", name)
-		}
 	}
 }

@@ -47,7 +47,7 @@ func TestConnect_ThroughPgBouncer(t *testing.T) {
 	must.Succeed(t, tx.Commit(t.Context()))
 
 	// The pooler has one server connection, so any leaked setting would reach the next client.
-	other := mustGet(t, newPools(t, postgres.PoolOptions{}), "other", c)
+	other := mustOpen(t, c, postgres.Limits{})
 	for _, setting := range []string{"lock_timeout", "statement_timeout"} {
 		if timeout := currentSetting(t, other, setting); timeout != "0" {
 			t.Errorf("%s is %s for another client", setting, timeout)

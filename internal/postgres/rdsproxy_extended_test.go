@@ -61,7 +61,7 @@ func TestConnect_OmitsLimitsThatRDSProxyRefuses(t *testing.T) {
 
 			conn := connect.Limited(t, config, postgres.Limits{})
 			must.Equal(t, currentSetting(t, conn, "statement_timeout"), "0", "connection")
-			pool := mustGet(t, newPools(t, postgres.PoolOptions{}), "owner", config)
+			pool := mustOpen(t, config, postgres.Limits{})
 			must.Equal(t, currentSetting(t, pool, "statement_timeout"), "0", "pool")
 		})
 	}

@@ -15,7 +15,6 @@ import (
 	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
-	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -51,10 +50,8 @@ func (i *inbox) seedApplication() Options {
 func (i *inbox) renewalOptions() Options { return i.renewalOptionsFor("doctrine://default") }
 
 func (i *inbox) renewalOptionsFor(dsn string) Options {
-	pools := postgres.NewPools(postgres.PoolOptions{MaxConns: 1})
-	i.t.Cleanup(pools.Close)
 	config := connect.Config(i.t, i.url)
-	target := must.Get(probe.NewDoctrineTarget("failed", dsn, probe.Place{}, config, pools, "test")).Or(i.t)
+	target := must.Get(probe.NewDoctrineTarget("failed", dsn, probe.Place{}, config)).Or(i.t)
 	target.InboxSchema = "public"
 	o := i.options()
 	o.Lease, o.Transports = blue, []string{"orders", "billing"}

@@ -123,12 +123,10 @@ func gather(ctx context.Context, manifest *v1alpha1.MessagingInbox, env runconfi
 
 // probeTransports probes each observed transport once.
 func probeTransports(ctx context.Context, o *observe.Observer, env runconfig.Env) []queuestate.Result {
-	pools := postgres.NewPools(postgres.PoolOptions{MaxConns: 1})
-	defer pools.Close()
 	targets, results := observe.ProbeTargets(&o.Inbox.Spec,
-		func(queue runconfig.Queue) (probe.Target, error) { return env.Target(queue, o.Contract.Schema, pools) })
+		func(queue runconfig.Queue) (probe.Target, error) { return env.Target(queue, o.Contract.Schema) })
 	for _, target := range targets {
-		seen, err := probe.ConnectAndProbe(ctx, target)
+		seen, err := probe.Probe(ctx, target)
 		results = append(results, probe.NewResult(target, seen, err, time.Now()))
 	}
 	return results

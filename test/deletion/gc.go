@@ -176,9 +176,7 @@ func (b *benchmark) passDay(ctx context.Context, conn *pgx.Conn, s setup) error 
 	if err != nil {
 		return err
 	}
-	pools := postgres.NewPools(postgres.PoolOptions{MaxConns: 1})
-	defer pools.Close()
-	queue, err := probe.NewDoctrineTarget("failed", "doctrine://default", probe.Place{}, config, pools, "benchmark")
+	queue, err := probe.NewDoctrineTarget("failed", "doctrine://default", probe.Place{}, config)
 	if err != nil {
 		return err
 	}

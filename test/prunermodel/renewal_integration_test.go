@@ -115,9 +115,7 @@ func newRenewalModel(t *testing.T, server *pgtest.Server, d deployment, seed uin
 	}
 	m.leases = leasetable.New(contract, must.Get(dbschema.Inspect(t.Context(), m.conn, contract)).Or(t))
 
-	pools := postgres.NewPools(postgres.PoolOptions{MaxConns: 1})
-	t.Cleanup(pools.Close)
-	target := must.Get(probe.NewDoctrineTarget("failed", "doctrine://default", probe.Place{}, config, pools, "test")).Or(t)
+	target := must.Get(probe.NewDoctrineTarget("failed", "doctrine://default", probe.Place{}, config)).Or(t)
 	requirement := redelivery.RequireWithRenewal([]redelivery.Transport{
 		{Name: "orders", Type: d.workQueue, Inbox: true, FailureTransport: "failed"},
 		{Name: "billing", Type: d.workQueue, Inbox: true, FailureTransport: "failed"},

@@ -48,7 +48,6 @@ func TestObserver_HundredResourcesShareConnections(t *testing.T) {
 			t.Errorf("peak of %d connections to %s, want 1 to %d", peak, name, allowed)
 		}
 	}
-	delete(counters, "doctrine") // a pool keeps its connections
 	for name, counter := range counters {
 		wait.Until(t, "no connection of "+name+" is left after the probes", func() bool { return counter.Open(t) == 0 })
 	}

@@ -13,7 +13,6 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgtype"
-	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/errclass"
@@ -24,41 +23,20 @@ import (
 // InboxDSN is the DSN of a Doctrine transport on the inbox's connection.
 const InboxDSN = "doctrine://default"
 
-// pooled holds the arguments for obtaining a database's connection pool.
-type pooled struct {
-	config *postgres.Config
-	pools  *postgres.Pools
-	owner  string
-}
-
 // NewDoctrineTarget creates a Target for a table in the database of config. If config is the inbox's
 // own connection, doctrineDSN is the transport's doctrine:// DSN. Otherwise it must be empty.
-// Connections are taken from pools on behalf of owner.
-func NewDoctrineTarget(
-	name, doctrineDSN string, place Place, config *postgres.Config, pools *postgres.Pools, owner string,
-) (Target, error) {
+func NewDoctrineTarget(name, doctrineDSN string, place Place, config *postgres.Config) (Target, error) {
 	target, err := NewTarget(name, redelivery.Doctrine, doctrineDSN, place)
-	target.database = &pooled{config: config, pools: pools, owner: owner}
+	target.database = config
 	return target, err
 }
 
 // InInboxDatabase reports whether a Doctrine target uses the inbox's own connection.
 func (t Target) InInboxDatabase() bool { return t.rawURL != "" }
 
-// Open returns the connection pool of a Doctrine target. It waits for the first connection, because
-// returning early would report the database as unreachable.
-func (t Target) Open(ctx context.Context) (*pgxpool.Pool, error) {
-	return t.database.pools.Await(ctx, t.database.owner, t.database.config)
-}
-
-// Connect is like Open, but returns a connect timeout as a *Failure. Use it if ctx does not have the
-// target's timeout, which Explain would otherwise name as the cause.
-func (t Target) Connect(ctx context.Context) (*pgxpool.Pool, error) {
-	pool, err := t.Open(ctx)
-	if ctx.Err() == nil && errors.Is(err, context.DeadlineExceeded) {
-		return nil, failed(ReasonNoAnswer, "%s", postgres.Classify(err).Message)
-	}
-	return pool, err
+// Open connects to the database of a Doctrine target. The caller must close the pool.
+func (t Target) Open(ctx context.Context) (*postgres.Pool, error) {
+	return t.database.Open(ctx, t.Limits)
 }
 
 // DoctrineTable returns the table and queue name of a Doctrine transport. The table is
@@ -121,7 +99,10 @@ func probeDoctrine(ctx context.Context, target Target) (seen queuestate.Observat
 	if err != nil {
 		return seen, err
 	}
-	defer target.database.pools.Trim(target.database.owner)
+	defer pool.Close()
+	// The login has its own timeout, which can be longer than a probe may take.
+	ctx, cancel := context.WithTimeout(ctx, target.Timeout)
+	defer cancel()
 	var (
 		oldest  *time.Time
 		replica bool
@@ -174,11 +155,14 @@ func explainDoctrine(target Target, err error) *queuestate.Failure {
 		}
 	}
 	failure := postgres.Classify(err)
+	_, inLogin := errors.AsType[*postgres.ConnectError](err)
 	switch {
 	case errors.Is(err, postgres.ErrNotFound):
 		return failed(ReasonQueueNotFound,
 			"%s has no table %s: run the application's migrations or messenger:setup-transports, or check observe.table",
 			target.Broker(), table)
+	case errors.Is(err, context.DeadlineExceeded) && inLogin:
+		failure.Reason = ReasonNoAnswer // The message names the connection timeout.
 	case errors.Is(err, context.DeadlineExceeded):
 		return failed(ReasonNoAnswer, "%s did not answer within %s", target.Broker(), target.Timeout)
 	case failure.Reason == errclass.ReasonSchemaMismatch, failure.Reason == errclass.ReasonAmbiguousTable:

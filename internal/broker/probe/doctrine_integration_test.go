@@ -11,7 +11,6 @@ import (
 	"github.com/messaginginbox/operator/internal/broker/probe"
 	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/errclass"
-	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -25,10 +24,7 @@ const messagesTable = `CREATE TABLE messenger_messages (id bigserial PRIMARY KEY
 // doctrineTarget returns a Doctrine target in the database at databaseURL.
 func doctrineTarget(t testing.TB, dsn, databaseURL string, place probe.Place) probe.Target {
 	t.Helper()
-	pools := postgres.NewPools(postgres.PoolOptions{})
-	t.Cleanup(pools.Close)
-	return must.Get(probe.NewDoctrineTarget("orders", dsn, place, connect.Config(t, databaseURL),
-		pools, "test")).Or(t)
+	return must.Get(probe.NewDoctrineTarget("orders", dsn, place, connect.Config(t, databaseURL))).Or(t)
 }
 
 func TestDoctrine_CountsMessagesByState(t *testing.T) {

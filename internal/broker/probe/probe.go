@@ -19,25 +19,12 @@ const DefaultTimeout = 3 * time.Second
 // Probe observes the target once, within its timeout. On error it returns a *Failure and an
 // Observation with any settings that it could read.
 func Probe(ctx context.Context, target Target) (queuestate.Observation, error) {
-	ctx, cancel := context.WithTimeout(ctx, target.Timeout)
-	defer cancel()
 	seen, err := run(ctx, target)
 	seen.Settings.KeepsHandled = seen.Settings.KeepsHandled || target.dsn.KeepsHandled()
 	if err != nil {
 		return queuestate.Observation{Settings: seen.Settings}, Explain(target, err)
 	}
 	return seen, nil
-}
-
-// ConnectAndProbe is like Probe, but starts the target's timeout only once its database is connected.
-// The CLI uses it, because it waits for a connection longer than a probe may take.
-func ConnectAndProbe(ctx context.Context, target Target) (queuestate.Observation, error) {
-	if target.database != nil {
-		if _, err := target.Connect(ctx); err != nil {
-			return queuestate.Observation{}, Explain(target, err)
-		}
-	}
-	return Probe(ctx, target)
 }
 
 // NewResult combines the return values of a probe that ended at the given time.
@@ -57,11 +44,14 @@ func run(ctx context.Context, target Target) (seen queuestate.Observation, err e
 			err = egress.WrongProtocol(string(target.Type))
 		}
 	}()
+	if target.Type == redelivery.Doctrine {
+		return probeDoctrine(ctx, target) // starts the timeout itself
+	}
+	ctx, cancel := context.WithTimeout(ctx, target.Timeout)
+	defer cancel()
 	switch target.Type {
 	case redelivery.AMQP:
 		return probeAMQP(ctx, target)
-	case redelivery.Doctrine:
-		return probeDoctrine(ctx, target)
 	case redelivery.Redis:
 		return probeRedis(ctx, target)
 	default: // The API refuses observe for other types.

@@ -152,6 +152,7 @@ const shortTimeout = 300 * time.Millisecond
 
 func withShortTimeout(target probe.Target) probe.Target {
 	target.Timeout = shortTimeout
+	target.Limits.ConnectTimeout = shortTimeout
 	return target
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/egress"
+	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/internal/tlscert"
 )
@@ -41,14 +42,16 @@ type Target struct {
 	RedeliverTimeout time.Duration
 	// LargestReply limits the size of a Redis reply, in bytes. If 0, the limit is 4 MiB.
 	LargestReply int64
-	// Timeout limits one probe.
+	// Timeout limits one probe. For a Doctrine transport, it starts after the login.
 	Timeout time.Duration
+	// Limits apply to the connections of a Doctrine transport.
+	Limits postgres.Limits
 	// Access is ignored for Doctrine transports, whose postgres.Config has the same settings.
 	Access
 
 	rawURL   string
 	dsn      *dsn.DSN
-	database *pooled // set for Doctrine transports
+	database *postgres.Config // set for Doctrine transports
 
 	managementPort string // set only by tests, to replace the default port of an AMQP DSN's management API
 }
@@ -94,7 +97,7 @@ func NewTarget(name string, transportType redelivery.Type, rawURL string, place 
 // Broker returns the broker's address without credentials.
 func (t Target) Broker() string {
 	if t.database != nil {
-		return t.database.config.String()
+		return t.database.String()
 	}
 	return t.dsn.Scheme + "://" + t.hosts()
 }
@@ -110,7 +113,7 @@ func (t Target) hosts() string {
 // timeout count.
 func (t Target) brokerKey() string {
 	if t.database != nil {
-		return t.database.config.Fingerprint()
+		return t.database.Fingerprint()
 	}
 	return fmt.Sprintf("%q %t", []string{t.Dialer.Scope(t.hosts()), t.Broker(), t.masterName()}, t.usesRedisTLS())
 }

@@ -148,6 +148,7 @@ func ScanOtherTables(
 	pool, err := inbox.Open(ctx)
 	if err == nil {
 		found, err = FindTables(ctx, pool, inbox.InboxSchema, "", selection.Named)
+		pool.Close() // Each scan opens its own connection.
 	}
 	if err != nil {
 		return nil, nil, fmt.Errorf("find the queue tables: %s", postgres.Classify(err).Message)

@@ -13,7 +13,6 @@ import (
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
 	"github.com/messaginginbox/operator/internal/broker/queuestate"
-	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/internal/tlscert"
 	"github.com/messaginginbox/operator/test/support/brokers"
@@ -99,11 +98,9 @@ func TestScan_ReadsOtherDatabaseOverTLS(t *testing.T) {
 	url := server.NewDatabase(t)
 	pgtest.ExecuteAt(t, url, symfony.MessagesTable, `INSERT INTO messenger_messages (headers, body, queue_name)
 		VALUES ('{"message_id":"a"}', '', 'failed'), ('{"message_id":"b"}', '', 'other')`)
-	pools := postgres.NewPools(postgres.PoolOptions{MaxConns: 1})
-	t.Cleanup(pools.Close)
 	bare, _, _ := strings.Cut(url, "?")
 	target := func(url string) probe.Target {
-		return must.Get(probe.NewDoctrineTarget("failed", "", probe.Place{}, connect.Config(t, url), pools, "test")).Or(t)
+		return must.Get(probe.NewDoctrineTarget("failed", "", probe.Place{}, connect.Config(t, url))).Or(t)
 	}
 	expectFailure(t, target(bare+"?sslmode=verify-full"), probe.ReasonTLSFailed, `transport "failed"`, "untrusted CA")
 	expectIDs(t, target(url), []string{"a", "b"})

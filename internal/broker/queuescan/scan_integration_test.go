@@ -16,7 +16,6 @@ import (
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
 	"github.com/messaginginbox/operator/internal/broker/queuestate"
-	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/connect"
@@ -49,10 +48,8 @@ func newTable(t *testing.T, messages ...[2]string) (probe.Target, *pgx.Conn) {
 // doctrineTarget returns the queue "failed" of a database.
 func doctrineTarget(t testing.TB, url string) probe.Target {
 	t.Helper()
-	pools := postgres.NewPools(postgres.PoolOptions{MaxConns: 1})
-	t.Cleanup(pools.Close)
 	return must.Get(probe.NewDoctrineTarget("failed", "doctrine://default?queue_name=failed", probe.Place{},
-		connect.Config(t, url), pools, "test")).Or(t)
+		connect.Config(t, url))).Or(t)
 }
 
 // newStream creates a Redis failure transport.

@@ -54,10 +54,11 @@ SELECT EXISTS (SELECT FROM pg_catalog.pg_attribute WHERE attrelid = $1::text::re
 // scanTable reads all queues of a Doctrine table in a single snapshot, so it cannot miss a message
 // that moves from one queue to another during the scan.
 func scanTable(ctx context.Context, target probe.Target, details bool, visit func(Message) error) (queuestate.Source, error) {
-	pool, err := target.Connect(ctx)
+	pool, err := target.Open(ctx)
 	if err != nil {
 		return queuestate.Source{}, err
 	}
+	defer pool.Close()
 	// Raise the idle timeout too: the server considers the transaction idle while visit handles the
 	// rows that it has already sent.
 	limits := postgres.Limits{StatementTimeout: Timeout, IdleInTransactionTimeout: Timeout}
@@ -269,6 +270,7 @@ func TableIsEmpty(ctx context.Context, target probe.Target) (empty bool, err err
 	if err != nil {
 		return false, err
 	}
+	defer pool.Close()
 	limits := postgres.Limits{StatementTimeout: 5 * time.Second, LockTimeout: 500 * time.Millisecond}
 	err = limits.Read(ctx, pool, func(tx pgx.Tx) error {
 		table, lockErr := lockTable(ctx, tx, target)

@@ -124,10 +124,8 @@ func (f *fixture) observe(t *testing.T) string {
 
 // probe counts the failed messages, and reads them as a pruning run does.
 func (f *fixture) probe(t *testing.T, config *postgres.Config) string {
-	pools := postgres.NewPools(postgres.PoolOptions{})
-	defer pools.Close()
 	target := must.Get(probe.NewDoctrineTarget("failed", "doctrine://default?queue_name=failed",
-		probe.Place{}, config, pools, t.Name())).Or(t)
+		probe.Place{}, config)).Or(t)
 	if _, err := probe.Probe(t.Context(), target); err != nil {
 		return probe.Explain(target, err).Error()
 	}

@@ -78,7 +78,7 @@ type Options struct {
 	// Named are the tables that runs scan whatever their schema and columns, in the same form.
 	Named []string
 	// Targets resolves further queues, and may return some along with an error. It can be nil.
-	Targets func(*postgres.Pools) ([]probe.Target, error)
+	Targets func() ([]probe.Target, error)
 
 	// List is called for each failed message, with the database's clock. If it is set, the counts of
 	// endangered messages in the Report are not computed.

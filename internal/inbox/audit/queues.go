@@ -27,10 +27,8 @@ func (a *auditor) scanQueues(ctx context.Context, config *postgres.Config) error
 		return fmt.Errorf("find the queue tables: %s", postgres.Classify(err).Message)
 	}
 	tables, copies := a.queueTables(found)
-	pools := postgres.NewPools(postgres.PoolOptions{MaxConns: 1})
-	defer pools.Close()
 	if a.options.Targets != nil {
-		a.scanDeclared(ctx, pools)
+		a.scanDeclared(ctx)
 	} else if len(tables) == 0 {
 		a.problem("the database has no table of a Doctrine transport (use -f to read queues elsewhere)")
 	}
@@ -38,7 +36,7 @@ func (a *auditor) scanQueues(ctx context.Context, config *postgres.Config) error
 		if a.hasRead(table) {
 			continue
 		}
-		target, err := probe.NewDoctrineTarget(table, "doctrine://default", found.Place(table), config, pools, "audit")
+		target, err := probe.NewDoctrineTarget(table, "doctrine://default", found.Place(table), config)
 		if err != nil {
 			return err
 		}
@@ -104,8 +102,8 @@ func without(tables, unwanted []string) []string {
 	return slices.DeleteFunc(tables, func(table string) bool { return slices.Contains(unwanted, table) })
 }
 
-func (a *auditor) scanDeclared(ctx context.Context, pools *postgres.Pools) {
-	targets, err := a.options.Targets(pools)
+func (a *auditor) scanDeclared(ctx context.Context) {
+	targets, err := a.options.Targets()
 	if err != nil {
 		a.problem("%s", err)
 	}

@@ -101,14 +101,14 @@ func (e Env) Handlers() ([]*postgres.Config, error) {
 	return handlers, nil
 }
 
-// Target resolves a queue and its credentials. A Doctrine queue takes its connections from pools.
-func (e Env) Target(queue Queue, inboxSchema string, pools *postgres.Pools) (probe.Target, error) {
+// Target resolves a queue and its credentials.
+func (e Env) Target(queue Queue, inboxSchema string) (probe.Target, error) {
 	observe := &queue.Observe
 	if observe.SecretRef != nil {
 		observe.SecretRef = &v1alpha1.SecretKeyReference{Name: queue.EnvPrefix + URLSuffix}
 	}
 	observe.CASecretRef, observe.ClientCertificateSecretRef = e.certificates(queue.EnvPrefix)
-	return e.resolver().Target(queue.Queue, inboxSchema, pools, queue.Name)
+	return e.resolver().Target(queue.Queue, inboxSchema)
 }
 
 // resolver treats each variable as a Secret of the same name.

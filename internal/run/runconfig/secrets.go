@@ -20,8 +20,8 @@ const SecretsDir = "/etc/inbox/secrets" // #nosec G101 -- a path
 type Connections interface {
 	// Database returns the connection of the run's role to the inbox's database.
 	Database() (*postgres.Config, error)
-	// Target returns the connection to a queue. A Doctrine queue takes its connections from pools.
-	Target(queue Queue, inboxSchema string, pools *postgres.Pools) (probe.Target, error)
+	// Target returns the connection to a queue.
+	Target(queue Queue, inboxSchema string) (probe.Target, error)
 }
 
 // Connections reads the Secrets that are mounted in dir, or the environment if c references none.
@@ -76,6 +76,6 @@ func (m mounted) Database() (*postgres.Config, error) {
 
 // Target connects to a queue in the inbox's database with spec.database.secretRef, because the
 // pruning role might lack the privilege to read messages.
-func (m mounted) Target(queue Queue, inboxSchema string, pools *postgres.Pools) (probe.Target, error) {
-	return m.resolver.Target(queue.Queue, inboxSchema, pools, queue.Name)
+func (m mounted) Target(queue Queue, inboxSchema string) (probe.Target, error) {
+	return m.resolver.Target(queue.Queue, inboxSchema)
 }

@@ -17,6 +17,9 @@ import (
 // maxRedisMessage is the size in bytes of the largest Redis message that a scan reads.
 const maxRedisMessage = 16 << 20
 
+// pruneLimits apply to all connections of a pruning run.
+func pruneLimits() postgres.Limits { return postgres.Limits{ApplicationName: "messaging-inbox prune"} }
+
 // Prune executes a pruning run. The report is valid even if the error is not nil.
 func Prune(
 	ctx context.Context, config runconfig.Config, env runconfig.Connections, progress func(pruner.Progress),
@@ -29,20 +32,13 @@ func Prune(
 		}, nil
 	}
 
-	limits := postgres.Limits{ApplicationName: "messaging-inbox prune"}
-	pools := postgres.NewPools(postgres.PoolOptions{MaxConns: 1, Limits: limits})
-	defer func() {
-		if ctx.Err() == nil { // After a signal, do not wait for an unresponsive server.
-			pools.Close()
-		}
-	}()
-	conn, err := connect(ctx, env, limits)
+	conn, err := connect(ctx, env, pruneLimits())
 	if err != nil {
 		return failed(err), err
 	}
 	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }() // No transaction is open.
 	var missingTables []string
-	report, err = pruner.Prune(ctx, conn, prunerOptions(config, env, pools, &missingTables), progress)
+	report, err = pruner.Prune(ctx, conn, prunerOptions(config, env, &missingTables), progress)
 	for _, table := range missingTables {
 		report.Message += " " + queuescan.MissingTableWarning(table)
 	}
@@ -50,7 +46,7 @@ func Prune(
 }
 
 // prunerOptions returns the options of a run. Its scan stores the named tables that do not exist in missingTables.
-func prunerOptions(config runconfig.Config, env runconfig.Connections, pools *postgres.Pools, missingTables *[]string) pruner.Options {
+func prunerOptions(config runconfig.Config, env runconfig.Connections, missingTables *[]string) pruner.Options {
 	prune := config.Prune
 	options := pruner.Options{
 		Contract:      config.Table,
@@ -71,15 +67,16 @@ func prunerOptions(config runconfig.Config, env runconfig.Connections, pools *po
 			MaxDowntime: prune.Renewal.MaxDowntime,
 			Recorded:    prune.Recorded, Collected: prune.Renewal.Collected,
 			Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]queuestate.Source, error) {
-				targets, unresolved := ScanTargets(config, env, pools)
+				targets, unresolved := ScanTargets(config, env, pruneLimits())
 				sources, err := queuescan.Scan(ctx, targets, visit)
 				return sources, cmp.Or(unresolved, err)
 			},
 			ScanUndeclared: func(ctx context.Context, read []string, visit func(queuescan.Message) error) ([]queuestate.Source, error) {
-				inbox, err := env.Target(runconfig.InboxQueue, config.Table.Schema, pools)
+				inbox, err := env.Target(runconfig.InboxQueue, config.Table.Schema)
 				if err != nil {
 					return nil, fmt.Errorf("find the queue tables: %s", postgres.Classify(err).Message)
 				}
+				inbox.Limits = pruneLimits()
 				selection := queuescan.Selection{
 					Named: prune.NamedTables, Work: prune.WorkTables, Skip: slices.Concat(read, prune.ExcludedTables),
 				}
@@ -95,14 +92,15 @@ func prunerOptions(config runconfig.Config, env runconfig.Connections, pools *po
 // ScanTargets resolves the queues and keeps their order. It omits the queues that it cannot resolve,
 // and returns the first such error.
 func ScanTargets(
-	config runconfig.Config, env runconfig.Connections, pools *postgres.Pools,
+	config runconfig.Config, env runconfig.Connections, limits postgres.Limits,
 ) (targets []probe.Target, firstErr error) {
 	for _, queue := range config.Prune.Queues {
-		target, err := env.Target(queue, config.Table.Schema, pools)
+		target, err := env.Target(queue, config.Table.Schema)
 		if err != nil {
 			firstErr = cmp.Or(firstErr, fmt.Errorf("scan transport %q: %s", queue.Name, postgres.Classify(err).Message))
 			continue
 		}
+		target.Limits = limits
 		target.LargestReply = maxRedisMessage
 		targets = append(targets, target)
 	}
