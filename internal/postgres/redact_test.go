@@ -34,13 +34,14 @@ var connectErrors = []error{
 	errors.New("expected AuthenticationSASLFinal message but received unexpected message *pgproto3.DataRow"),
 }
 
-// passwords generates arbitrary passwords, including words from the operator's own messages.
+// passwords generates arbitrary passwords, including words from the operator's own messages. It
+// omits those that look like a variable, because they get a hint.
 func passwords() *rapid.Generator[string] {
 	return rapid.OneOf(
 		rapid.StringN(1, 40, -1),
 		rapid.SampledFrom([]string{"a", "e", "wrong", "password", "no such user", "server", "(redacted)", "inbox",
 			"shop", "28P01", "pg_hba.conf", "%s", "Xk29-fqLm-77"}),
-	)
+	).Filter(func(password string) bool { return !unexpandedVariable.MatchString(password) })
 }
 
 func messageWith(t *rapid.T, password string, cause error) string {
@@ -48,9 +49,6 @@ func messageWith(t *rapid.T, password string, cause error) string {
 	c, err := Parse("postgresql://inbox:" + url.PathEscape(password) + "@db/shop")
 	if err != nil {
 		t.Skip("a URL cannot hold this password")
-	}
-	if unexpandedVariable.MatchString(password) {
-		t.Skip("this password gets a hint")
 	}
 	return Classify(fmt.Errorf("assess: %w", &ConnectError{config: c, cause: cause})).Message
 }
