@@ -148,17 +148,17 @@ func applyPlan(ctx context.Context, conn *pgx.Conn, c Contract, plan Plan, optio
 // Apply's advisory lock and timeouts would stay on a server connection that the application uses
 // next.
 func refusePooler(ctx context.Context, conn *pgx.Conn) error {
-	direct, err := postgres.IsDirect(ctx, conn)
-	switch {
-	case err != nil:
+	var backendPID uint32
+	if err := conn.QueryRow(ctx, "SELECT pg_backend_pid()").Scan(&backendPID); err != nil {
 		return fmt.Errorf("detect a connection pooler: %w", err)
-	case !direct:
+	}
+	// At login, a pooler announces a process ID of its own.
+	if backendPID != conn.PgConn().PID() {
 		return failf(errclass.WaitingOnUser, errclass.ReasonInvalidURL,
 			"Schema changes cannot go through a pooler such as PgBouncer. "+
 				"Connect to PostgreSQL itself (in a cluster, with spec.database.migrationSecretRef).")
-	default:
-		return nil
 	}
+	return nil
 }
 
 const setTimeoutsSQL = `SELECT set_config('lock_timeout', $1, false), set_config('statement_timeout', $2, false), ` +

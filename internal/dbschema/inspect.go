@@ -64,7 +64,7 @@ func inspect(ctx context.Context, q Querier, c Contract, countLimit time.Duratio
 		return Observed{}, err
 	}
 	var document []byte
-	err := q.QueryRow(ctx, inspectSQL, postgres.Planned{}, c.Schema, c.Table).Scan(&document)
+	err := q.QueryRow(ctx, inspectSQL, c.Schema, c.Table).Scan(&document)
 	if err != nil {
 		return Observed{}, fmt.Errorf("inspect table %s: %w", c.QualifiedTable(), err)
 	}

@@ -261,36 +261,3 @@ func refusesStartupParameter(err error) bool {
 	byRDSProxy := strings.Contains(server.Message, featureNotSupported)
 	return byPgBouncer || byRDSProxy
 }
-
-// Planned prepares a statement once per session if it is the first query argument. Use it for
-// frequent queries that take longer to plan than to run. It has no effect behind a pooler.
-type Planned struct{}
-
-// RewriteQuery implements pgx.QueryRewriter. pgx uses a prepared statement whose name equals the
-// SQL.
-func (Planned) RewriteQuery(ctx context.Context, conn *pgx.Conn, sql string, arguments []any) (string, []any, error) {
-	direct, err := IsDirect(ctx, conn)
-	if err == nil && direct {
-		_, err = conn.Prepare(ctx, sql, sql) // a no-op if already prepared
-	}
-	return sql, arguments, err
-}
-
-// directKey caches the result of IsDirect in a connection's custom data.
-const directKey = "direct"
-
-// IsDirect reports whether the connection reaches PostgreSQL without a pooler, which would announce
-// a different process ID than the backend's. The result is cached per connection.
-func IsDirect(ctx context.Context, conn *pgx.Conn) (bool, error) {
-	data := conn.PgConn().CustomData()
-	if cached, ok := data[directKey].(bool); ok {
-		return cached, nil
-	}
-	var pid uint32
-	if err := conn.QueryRow(ctx, "SELECT pg_backend_pid()").Scan(&pid); err != nil {
-		return false, err
-	}
-	isDirect := pid == conn.PgConn().PID()
-	data[directKey] = isDirect
-	return isDirect, nil
-}

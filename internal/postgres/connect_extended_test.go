@@ -9,32 +9,9 @@ import (
 
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/test/support/connect"
-	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgbouncer"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
-
-// Behind a pooler, a prepared statement would leak to other clients.
-func TestPlanned_PreparesOnlyWithoutPooler(t *testing.T) {
-	s := pgtest.Shared(t)
-	direct := connect.Config(t, s.NewDatabase(t))
-	address := pgbouncer.Run(t, s, pgbouncer.Options{Mode: pgbouncer.Transaction, PoolSize: 1}).Address()
-	pooled := connect.Config(t, fmt.Sprintf("postgresql://postgres:%s@%s/%s?sslmode=disable", s.Password(), address,
-		direct.Database()))
-	for _, test := range []struct {
-		config   *postgres.Config
-		prepared int64
-	}{{direct, 1}, {pooled, 0}} {
-		conn := connect.Limited(t, test.config, postgres.Limits{})
-		for i := range 3 {
-			var sum int
-			must.Succeed(t, conn.QueryRow(t.Context(), "SELECT $1::int + 1", postgres.Planned{}, i).Scan(&sum))
-			must.Equal(t, sum, i+1, "sum")
-		}
-		must.Equal(t, pgtest.Value[int64](t, conn, "SELECT count(*) FROM pg_prepared_statements"), test.prepared,
-			"prepared statements on", test.config)
-	}
-}
 
 // A role, database or server can set output formats that pgx does not expect.
 func TestConnect_OverridesOutputFormats(t *testing.T) {

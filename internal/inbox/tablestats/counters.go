@@ -20,7 +20,7 @@ func ReadCounters(
 	ctx context.Context, q postgres.Querier, contract dbschema.Contract, observed dbschema.Observed,
 ) (lossdetect.Counters, error) {
 	var encoded []byte
-	if err := q.QueryRow(ctx, countersSQL, postgres.Planned{}, observed.OID).Scan(&encoded); err != nil {
+	if err := q.QueryRow(ctx, countersSQL, observed.OID).Scan(&encoded); err != nil {
 		return lossdetect.Counters{}, fmt.Errorf("reading the statistics of %s.%s: %w", contract.Schema, contract.Table, err)
 	}
 	var counters lossdetect.Counters
