@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/credentials"
@@ -31,6 +32,7 @@ func (r *Reconciler) connect(ctx context.Context, s *scope) (admitted bool) {
 	s.pool, err = r.Gate.Open(ctx, config)
 	switch {
 	case errors.Is(err, postgres.ErrBusy):
+		log.FromContext(ctx).V(1).Info("waiting for the database server", "reason", err.Error())
 		return false
 	case err != nil:
 		s.ConnectionFailed(err)
