@@ -57,8 +57,8 @@ func (r *Reconciler) queuesEmpty(ctx context.Context, s *scope, transport *v1alp
 // startObserver runs probes until ctx ends, and enqueues each resource whose results change. It is a
 // source of the controller, which starts its sources before its first reconcile.
 func (r *Reconciler) startObserver(ctx context.Context, queue workqueue.TypedRateLimitingInterface[ctrl.Request]) error {
-	r.observer = probe.NewObserver(observeInterval, r.Clock, func(owner string) {
-		namespace, name, _ := strings.Cut(owner, "/")
+	r.observer = probe.NewObserver(observeInterval, r.Clock, func(resource string) {
+		namespace, name, _ := strings.Cut(resource, "/")
 		queue.Add(ctrl.Request{NamespacedName: types.NamespacedName{Namespace: namespace, Name: name}})
 	})
 	context.AfterFunc(ctx, r.observer.Close)

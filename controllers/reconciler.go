@@ -142,7 +142,8 @@ func (r *Reconciler) reconcile(statusCtx context.Context, inbox *v1alpha1.Messag
 
 	decision := r.decide(ctx, s)
 	if claim := decision.PublishLease; claim != nil && claim.Lost.After(preliminary.State.LastLoss) {
-		s.publishLease(ctx, *claim) // inbox audit must know of a loss before the status shows it.
+		// Publish a new loss before the status shows it, because inbox audit reads the lease.
+		s.publishLease(ctx, *claim)
 	}
 	if err == nil {
 		decision, err = r.reconcileJobs(ctx, s, decision, active)
@@ -204,7 +205,7 @@ func (r *Reconciler) nextReconcile(s *scope, status *v1alpha1.MessagingInboxStat
 	wait := r.Recheck
 	priority := priorityDue
 	if backoff := r.serverBackoff(s); backoff > 0 {
-		wait = min(wait, backoff+time.Second)
+		wait = min(wait, backoff+time.Second) // a second late, so that the backoff has certainly ended
 	}
 	if needsManualFix(status, s.Facts.Handlers) {
 		wait = min(wait, r.SlowRecheck)

@@ -141,7 +141,7 @@ func (e *evaluation) trackRecords() {
 func (e *evaluation) assessRisks() {
 	e.updateRenewal()   // whether the scans are in time
 	e.updateBehind()    // whether expired records remain
-	e.dropEndedHold()   // whether the last run's message still applies
+	e.dropHoldMessage() // whether the last run's message about a hold still applies
 	e.updateWarnings()  // which records are at risk
 	e.updateFirstScan() // when renewal began
 }

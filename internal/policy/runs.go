@@ -70,9 +70,9 @@ func (d *Decision) recordPruningRuns(jobs PruningJobs) {
 	}
 }
 
-// dropEndedHold removes the message of a run that was on hold once deletion is no longer delayed. The
+// dropHoldMessage removes the message of a run that was on hold once deletion is no longer delayed. The
 // message would otherwise announce a hold until the next run.
-func (e *evaluation) dropEndedHold() {
+func (e *evaluation) dropHoldMessage() {
 	run := e.Status.Pruning.LastRun
 	if run == nil {
 		return

@@ -34,7 +34,8 @@ type State struct {
 	Required *time.Duration `json:"required,omitempty"`
 	// Previous is the retention that was required before a spec change, if it still applies.
 	Previous *PreviousRetention `json:"previous,omitempty"`
-	// Reverted is like Previous, but was in force only briefly or for no record. It causes no warning.
+	// Reverted is like Previous, but causes no warning: the spec required it only briefly, or while
+	// the table had no record that needed it.
 	Reverted *PreviousRetention `json:"reverted,omitempty"`
 	// Brokers holds the last observed settings of each transport.
 	Brokers map[string]*ObservedSettings `json:"brokers,omitempty"`

@@ -42,11 +42,22 @@ const (
 // largeResponses is shared by all connections that set Limits.MaxResponse.
 var largeResponses = egress.NewResponseLimiter(4)
 
-// The message types of protocol 3 that a server may send first, during login, and after login.
-const (
-	errorResponse = 'E'
-	headerSize    = 5 // type and length
+// headerSize is the size of a message's type and length.
+const headerSize = 5
 
+// The message types of protocol 3 that the parser treats specially.
+const (
+	authentication  = 'R'
+	dataRow         = 'D'
+	errorResponse   = 'E'
+	noticeResponse  = 'N'
+	parameterStatus = 'S'
+	readyForQuery   = 'Z'
+	rowDescription  = 'T'
+)
+
+// The message types that a server may send first, during login, and after login.
+const (
 	firstTypes   = "ENRv"
 	loginTypes   = "EKNRSZv"
 	messageTypes = "123ACDEGHIKNRSTVWZcdnstv"
@@ -177,7 +188,8 @@ func (c *boundedConn) readMessage(p []byte) (int, error) {
 			return 0, err
 		}
 	}
-	if c.kind != 'S' && c.kind != 'R' && c.kind != errorResponse {
+	inspected := c.kind == parameterStatus || c.kind == authentication || c.kind == errorResponse
+	if !inspected {
 		n, err := c.in.Read(p[:min(int64(len(p)), c.remaining)])
 		c.remaining -= int64(n)
 		return n, err
@@ -266,18 +278,18 @@ func (c *boundedConn) beginMessage(kind byte, length int64) error {
 	case !c.loggedIn:
 		maxMessage = maxLogin
 		maxResponse = maxLogin
-	case kind == 'S':
+	case kind == parameterStatus:
 		maxMessage = maxParameter
-	case kind == 'T':
+	case kind == rowDescription:
 		maxMessage = maxDescription
-	case kind == errorResponse || kind == 'N':
+	case kind == errorResponse || kind == noticeResponse:
 		maxMessage = min(maxMessage, maxErrorSize)
 	}
 	if c.commandSent.Swap(false) {
 		c.size = 0
 	}
 	c.size += length
-	if kind == 'D' {
+	if kind == dataRow {
 		c.size += rowOverhead
 	}
 	if length > maxMessage {
@@ -293,7 +305,7 @@ func (c *boundedConn) beginMessage(kind byte, length int64) error {
 	}
 	c.kind = kind
 	c.remaining = length + 1
-	if kind == 'Z' {
+	if kind == readyForQuery {
 		c.loggedIn = true
 		c.slot.Release()
 		if c.timer != nil {
@@ -308,7 +320,7 @@ func (c *boundedConn) beginMessage(kind byte, length int64) error {
 func (c *boundedConn) inspect(message []byte) ([]byte, error) {
 	body := message[headerSize:]
 	switch c.kind {
-	case 'R':
+	case authentication:
 		return message, checkLogin(body)
 	case errorResponse:
 		return redactErrorResponse(body, c.loggedIn)

@@ -17,7 +17,7 @@ import (
 // Limits bound the time and memory that a session may use. A zero field selects its default.
 type Limits struct {
 	// ConnectTimeout, if set, limits the login to each host with all its addresses, and the URL's
-	// connect_timeout can only shorten it. The manager sets it.
+	// connect_timeout can only shorten it. In Open, it also covers the first query. The manager sets it.
 	//
 	// If zero, each address gets the URL's connect_timeout, up to a minute, or 5 s if the URL has none.
 	ConnectTimeout time.Duration
@@ -39,9 +39,9 @@ const (
 	defaultConnectTimeout = 5 * time.Second
 	// maxConnectTimeout caps the URL's connect_timeout. It lets a database that scales to zero start.
 	maxConnectTimeout = time.Minute
-	// spareConnectTimeouts is how many timeouts an attempt may spend beyond one for each host. One
-	// silent address can take four: pgx tries it with and without TLS, and Connect repeats both if
-	// a pooler at the next address refuses the startup parameters.
+	// Without Limits.ConnectTimeout, an attempt may spend one timeout for each host, plus
+	// spareConnectTimeouts. One silent address can take four: pgx tries it with and without TLS, and
+	// Connect repeats both if a pooler at the next address refuses the startup parameters.
 	spareConnectTimeouts = 4
 )
 
@@ -241,7 +241,7 @@ func (c *Config) ConnectTimeout(limits Limits) time.Duration {
 // the number of addresses, which a DNS server controls.
 func (c *Config) dialTimeout(limits Limits) time.Duration {
 	timeouts := len(c.hosts())
-	if timesEachAddress := limits.ConnectTimeout <= 0; timesEachAddress {
+	if timeoutIsPerAddress := limits.ConnectTimeout <= 0; timeoutIsPerAddress {
 		timeouts += spareConnectTimeouts
 	}
 	return c.ConnectTimeout(limits) * time.Duration(timeouts)

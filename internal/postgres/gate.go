@@ -61,7 +61,7 @@ func (g *Gate) Open(ctx context.Context, c *Config) (*Pool, error) {
 
 func (g *Gate) openUnlessDown(ctx context.Context, c *Config) (*Pool, error) {
 	if remaining, cause := g.outages.find(c); remaining > 0 {
-		// Another tenant may have met the outage, so only its cause is shared, not its target.
+		// Reuse the cause, but name this caller's target: the outage may be another tenant's.
 		return nil, &ConnectError{config: c, cause: cause, timeout: c.ConnectTimeout(g.limits)}
 	}
 	pool, err := c.Open(ctx, g.limits)

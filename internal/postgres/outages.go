@@ -54,7 +54,8 @@ func (o *outages) find(c *Config) (remaining time.Duration, cause error) {
 	return 0, nil
 }
 
-// record stores the result of Config.Open. Any answer, even a rejected password, ends an outage.
+// record stores the result of Config.Open. Any result other than Unreachable ends an outage, even a
+// rejected password.
 func (o *outages) record(c *Config, err error) {
 	failure, failed := errors.AsType[*ConnectError](err)
 	switch {

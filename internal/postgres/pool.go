@@ -54,7 +54,8 @@ func (p *Pool) Close() {
 	for _, conn := range p.AcquireAllIdle(ctx) {
 		_ = conn.Hijack().Close(ctx) // no transaction is open
 	}
-	go p.Pool.Close() // waits up to 15s for a server that has stopped answering
+	// Close the rest in the background, because pgxpool waits up to 15s for a broken connection.
+	go p.Pool.Close()
 	if p.releaseSlots != nil {
 		p.releaseSlots()
 	}

@@ -33,17 +33,17 @@ func (b backoff) total(retries int64) Setting {
 
 func (b backoff) sum(retries int64) time.Duration {
 	var sum time.Duration
-	step := int64(1)
+	groupSize := int64(1)
 	for done := int64(0); done < retries && sum < overflow; {
-		count := min(step, retries-done)
+		count := min(groupSize, retries-done)
 		delay := b.longest(done + count - 1)
 		if b.staysAt(delay) {
 			return add(sum, multiply(b.effectiveDelay(delay), retries-done))
 		}
 		sum = add(sum, multiply(b.effectiveDelay(delay), count))
 		done += count
-		if done >= summedExactly*step {
-			step *= 2
+		if done >= summedExactly*groupSize { // true each time that done has doubled
+			groupSize *= 2
 		}
 	}
 	return sum

@@ -148,6 +148,7 @@ func (e Env) read(variable string) (map[string][]byte, error) {
 	if len(value) == 0 {
 		return nil, invalidURL("the environment variable %s is unset or empty; set it to the connection URL", variable)
 	}
+	// The variable holds either a URL or a CA bundle. The caller reads only the key that it expects.
 	return map[string][]byte{
 		credentials.KeyURL:              value,
 		credentials.KeyCA:               value,
