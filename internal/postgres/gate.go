@@ -46,11 +46,19 @@ func NewGate(limits Limits, clock func() time.Time) *Gate {
 // Other errors are a *ConnectError. After one with the reason Unreachable, Open repeats that error
 // without connecting until the backoff ends; see RetryAfter.
 func (g *Gate) Open(ctx context.Context, c *Config) (*Pool, error) {
+	if err := g.backoffError(c); err != nil {
+		return nil, err
+	}
 	release, admitted := g.admit(ctx, c)
 	if !admitted {
 		return nil, ErrBusy
 	}
-	pool, err := g.openUnlessDown(ctx, c)
+	if err := g.backoffError(c); err != nil { // Another attempt may have failed during the wait.
+		release()
+		return nil, err
+	}
+	pool, err := c.Open(ctx, g.limits)
+	g.outages.record(c, err)
 	if err != nil {
 		release()
 		return nil, err
@@ -59,14 +67,14 @@ func (g *Gate) Open(ctx context.Context, c *Config) (*Pool, error) {
 	return pool, nil
 }
 
-func (g *Gate) openUnlessDown(ctx context.Context, c *Config) (*Pool, error) {
-	if remaining, cause := g.outages.find(c); remaining > 0 {
-		// Reuse the cause, but name this caller's target: the outage may be another tenant's.
-		return nil, &ConnectError{config: c, cause: cause, timeout: c.ConnectTimeout(g.limits)}
+// backoffError returns the error of an outage whose backoff has not ended, or nil.
+func (g *Gate) backoffError(c *Config) error {
+	remaining, cause := g.outages.find(c)
+	if remaining == 0 {
+		return nil
 	}
-	pool, err := c.Open(ctx, g.limits)
-	g.outages.record(c, err)
-	return pool, err
+	// Reuse the cause, but name this caller's target: the outage may be another tenant's.
+	return &ConnectError{config: c, cause: cause, timeout: c.ConnectTimeout(g.limits)}
 }
 
 // RetryAfter returns the remaining backoff of c, or 0 if Open would connect. The backoff starts at
@@ -84,7 +92,7 @@ func (g *Gate) ResetBackoff(c *Config) { g.outages.forget(c) }
 func (g *Gate) admit(ctx context.Context, c *Config) (release func(), admitted bool) {
 	ctx, cancel := context.WithTimeout(ctx, slotWait)
 	defer cancel()
-	releaseDatabase, admitted := g.acquire(ctx, c.server()+"\x00"+c.Database(), slotsPerDatabase)
+	releaseDatabase, admitted := g.acquire(ctx, g.databaseKey(c), slotsPerDatabase)
 	if !admitted {
 		return nil, false
 	}
@@ -97,6 +105,15 @@ func (g *Gate) admit(ctx context.Context, c *Config) (release func(), admitted b
 		releaseServer()
 		releaseDatabase()
 	}, true
+}
+
+// databaseKey names the semaphore of c's database. All unreachable databases of a server count as one.
+// Otherwise, the retries of many databases that hang behind a pooler would hold all its slots.
+func (g *Gate) databaseKey(c *Config) string {
+	if g.outages.has(c) {
+		return c.server() + "\x00unreachable"
+	}
+	return c.server() + "\x00database " + c.Database()
 }
 
 // acquire waits for a slot until ctx ends. Go's channels serve waiting senders in order of arrival.

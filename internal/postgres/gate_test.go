@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"sync"
@@ -8,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -69,6 +71,36 @@ func TestGate_GivesNextSlotToNeighborOfLockedDatabases(t *testing.T) {
 		}
 		release()
 		must.Equal(t, <-order, "neighbor", "first admitted")
+	})
+}
+
+// Behind a pooler, each database that hangs has its own outage, and each retry holds a slot for seconds.
+func TestGate_LeavesSlotsBesideRetries(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := NewGate(Limits{}, time.Now)
+		var hanging []*Config
+		for n := range 60 {
+			c := configOf(t, fmt.Sprintf("pooler/hanging%d", n))
+			g.outages.record(c, &ConnectError{config: c, cause: context.DeadlineExceeded, dialed: true})
+			hanging = append(hanging, c)
+		}
+		time.Sleep(minBackoff)
+		retries := 0
+		for _, c := range hanging {
+			retries += admitted(t, g, c, 1)
+		}
+		must.Equal(t, retries, 2, "retries at once")
+		must.Equal(t, admitted(t, g, configOf(t, "pooler/shop"), 2), 2, "of a healthy database")
+	})
+}
+
+func TestGate_ReportsOutageWithoutSlot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g, c := NewGate(Limits{}, time.Now), configOf(t, "pg/shop")
+		failDial(g.outages, c)
+		admitted(t, g, c, slotsPerServer)
+		_, err := g.Open(t.Context(), c)
+		must.Equal(t, Classify(err).Reason, errclass.ReasonUnreachable)
 	})
 }
 

@@ -13,7 +13,7 @@ const (
 	minBackoff = 15 * time.Second
 	maxBackoff = time.Minute
 	// outageTTL is how long an outage is kept if no resource retries it.
-	outageTTL = 10 * time.Minute
+	outageTTL = time.Hour
 )
 
 // outages remembers which targets were unreachable, and when to retry them.
@@ -52,6 +52,15 @@ func (o *outages) find(c *Config) (remaining time.Duration, cause error) {
 		}
 	}
 	return 0, nil
+}
+
+// has reports whether the last attempt found c unreachable, even if the backoff has ended.
+func (o *outages) has(c *Config) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	_, ofServer := o.byKey[serverKey(c)]
+	_, ofURL := o.byKey[c.Fingerprint()]
+	return ofServer || ofURL
 }
 
 // record stores the result of Config.Open. Any result other than Unreachable ends an outage, even a

@@ -45,7 +45,7 @@ func TestOutages_DropTargetsThatAreNotRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := newOutages(time.Now)
 		failDial(o, configOf(t, "mistyped/shop"))
-		time.Sleep(time.Hour)
+		time.Sleep(2 * time.Hour)
 		failDial(o, configOf(t, "pg/shop"))
 		must.Equal(t, len(o.byKey), 1, "outages")
 	})
