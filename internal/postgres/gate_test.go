@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -101,6 +102,25 @@ func TestGate_ReportsOutageWithoutSlot(t *testing.T) {
 		admitted(t, g, c, slotsPerServer)
 		_, err := g.Open(t.Context(), c)
 		must.Equal(t, Classify(err).Reason, errclass.ReasonUnreachable)
+	})
+}
+
+func TestGate_DoesNotDialServerThatFailedDuringWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g, c := NewGate(Limits{}, time.Now), configOf(t, "127.0.0.1:1/shop")
+		releaseFirst, _ := g.admit(t.Context(), c)
+		releaseSecond, _ := g.admit(t.Context(), c)
+		result := make(chan error)
+		go func() {
+			_, err := g.Open(t.Context(), c)
+			result <- err
+		}()
+		synctest.Wait()
+		failDial(g.outages, c)
+		releaseFirst()
+		releaseSecond()
+		must.Equal(t, errors.Is(<-result, context.DeadlineExceeded), true, "repeats the remembered timeout")
+		must.Equal(t, len(g.semaphores), 0, "semaphores in use")
 	})
 }
 
