@@ -136,7 +136,7 @@ func (s *harness) mustListOtherLease(t *testing.T, uid string, retention time.Du
 func TestLease_WrittenOnlyOnChange(t *testing.T) {
 	t.Parallel()
 	s := newHarness(t,
-		"retention: {period: 400h, applicationPeriod: 400h}\n  suspend: true\n  schema: {policy: Observe}\n"+
+		"retention: {period: 400h, applicationPeriod: 400h}\n  suspend: true\n  schema: {policy: Verify}\n"+
 			"  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}, {name: mail, type: amqp}]")
 	target := s.target(t)
 	pgtest.ExecuteAt(t, target, observedTable)
@@ -203,7 +203,7 @@ func TestLease_ReportsWriteFailure(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newHarness(t,
 				"database: {secretRef: {name: database}, pruningSecretRef: {name: pruning}}\n"+
-					"  schema: {policy: Observe}\n  retention: {period: 400h}\n  pruning: {schedule: '* * * * *'}")
+					"  schema: {policy: Verify}\n  retention: {period: 400h}\n  pruning: {schedule: '* * * * *'}")
 			target := s.target(t)
 			pgtest.ExecuteAt(t, target,
 				"DO $$ BEGIN CREATE ROLE cleaner LOGIN PASSWORD 'cleaner'; EXCEPTION WHEN duplicate_object THEN NULL; END $$")

@@ -23,7 +23,7 @@ const steadySpec = "retention: {period: 30h}\n  pruning: {schedule: '@yearly'}\n
 
 // tableOwners maps each creator of the table to extra spec fields. Doctrine creates only Symfony's
 // own index.
-var tableOwners = map[string]string{"the operator's table": "", "Doctrine's table": "\n  schema: {policy: Observe}"}
+var tableOwners = map[string]string{"the operator's table": "", "Doctrine's table": "\n  schema: {policy: Verify}"}
 
 // newOwned creates a resource whose table is created by the operator or Doctrine, depending on spec.
 func newOwned(t *testing.T, spec string) *harness {
@@ -218,7 +218,7 @@ func TestLoss_IgnoresHiddenRecords(t *testing.T) {
 
 func TestLoss_ReportsNoDetectionWithoutIndex(t *testing.T) {
 	t.Parallel()
-	s := newHarness(t, "schema: {policy: Observe}\n  retention: {period: 30h}\n  pruning: {schedule: '@yearly'}")
+	s := newHarness(t, "schema: {policy: Verify}\n  retention: {period: 30h}\n  pruning: {schedule: '@yearly'}")
 	pgtest.ExecuteAt(t, s.target(t),
 		"CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), "+
 			"handled_at timestamp NOT NULL, PRIMARY KEY (consumer, message_id))")

@@ -47,9 +47,9 @@ func TestSchema_PlanRequiresMatchingApproval(t *testing.T) {
 func TestSchema_ObserveDoesNotMigrate(t *testing.T) {
 	t.Parallel()
 	target := pgtest.Shared(t).NewDatabase(t)
-	inbox := createManaged(t, target, "schema: {policy: Observe}")
+	inbox := createManaged(t, target, "schema: {policy: Verify}")
 
-	awaitParity(t, inbox, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonTableMissing, "Observe",
+	awaitParity(t, inbox, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonTableMissing, "Verify",
 		"migration", `in database "`+path.Base(must.Get(url.Parse(target)).Or(t).Path)+`"`)
 	pgtest.ExecuteAt(t, target, doctrineTable) // the application's migration
 	awaitReadyParity(t, inbox)

@@ -110,7 +110,7 @@ type TableSpec struct {
 
 // SchemaPolicy controls whether and when the operator migrates the table.
 //
-// +kubebuilder:validation:Enum=Apply;Plan;Observe
+// +kubebuilder:validation:Enum=Apply;Plan;Verify
 type SchemaPolicy string
 
 const (
@@ -118,14 +118,14 @@ const (
 	SchemaPolicyApply SchemaPolicy = "Apply"
 	// SchemaPolicyPlan makes the operator wait until approvedPlan equals the plan's digest.
 	SchemaPolicyPlan SchemaPolicy = "Plan"
-	// SchemaPolicyObserve leaves the schema to the application's own migrations.
-	SchemaPolicyObserve SchemaPolicy = "Observe"
+	// SchemaPolicyVerify leaves the schema to the application's own migrations.
+	SchemaPolicyVerify SchemaPolicy = "Verify"
 )
 
 // SchemaSpec configures the table's migrations.
 type SchemaSpec struct {
 	// policy is Apply (the operator applies its additive plan), Plan (it waits for
-	// approvedPlan) or Observe (the application's migrations own the table).
+	// approvedPlan) or Verify (the application's migrations own the table).
 	// +optional
 	// +default="Apply"
 	Policy SchemaPolicy `json:"policy"`

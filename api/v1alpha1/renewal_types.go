@@ -51,9 +51,9 @@ type ScannedQueue struct {
 	Queue string `json:"queue,omitempty"`
 	// messages is the number of messages.
 	Messages int64 `json:"messages"`
-	// withoutId is the number of those messages that are known to have no id, and so no record.
+	// withoutID is the number of those messages that are known to have no id, and so no record.
 	// +optional
-	WithoutID int64 `json:"withoutId,omitempty"`
+	WithoutID int64 `json:"withoutID,omitempty"`
 	// oldestMessage is when the oldest message entered the queue.
 	// +optional
 	OldestMessage *metav1.Time `json:"oldestMessage,omitempty"`

@@ -13,7 +13,7 @@ spec:
     secretRef:
       name: shop-database
   schema:
-    # The operator creates the table. Set Observe if a Doctrine migration creates it (docs/guides/database.md).
+    # The operator creates the table. Set Verify if a Doctrine migration creates it (docs/guides/database.md).
     policy: Apply
   transports:
   - name: async

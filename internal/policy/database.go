@@ -118,8 +118,8 @@ func (e *evaluation) planAdvice() string {
 		return ""
 	case schema.Building != "":
 		return schema.Building
-	case spec.Schema.Policy == v1alpha1.SchemaPolicyObserve:
-		return "spec.schema.policy is Observe, so the table is only verified. " +
+	case spec.Schema.Policy == v1alpha1.SchemaPolicyVerify:
+		return "spec.schema.policy is Verify, so the table is only verified. " +
 			"Create or change it with a migration of your application. " + advice.findPlanSQL
 	case spec.Suspend:
 		return "Set spec.suspend to false to apply " + advice.planSQL + "."

@@ -58,11 +58,11 @@ func TestEvaluate_OffersNoClusterStepToManifest(t *testing.T) {
 		edit func(*world)
 		says string
 	}{
-		"healthy":        {"", func(*world) {}, "A check does not prune"},
-		"missing table":  {"", missing, "run inbox migrate on this manifest."},
-		"policy Observe": {"schema: {policy: Observe}", missing, "--dry-run"},
-		"policy Plan":    {"schema: {policy: Plan}", missing, "--dry-run and set"},
-		"suspended":      {"suspend: true", missing, "--dry-run"},
+		"healthy":       {"", func(*world) {}, "A check does not prune"},
+		"missing table": {"", missing, "run inbox migrate on this manifest."},
+		"policy Verify": {"schema: {policy: Verify}", missing, "--dry-run"},
+		"policy Plan":   {"schema: {policy: Plan}", missing, "--dry-run and set"},
+		"suspended":     {"suspend: true", missing, "--dry-run"},
 		"longer lease": {"", func(w *world) {
 			leases := leasesWith(lease.Claim{ID: w.facts.Leases.ID, Transports: []string{"orders"}, Retention: 900 * time.Hour}, start)
 			w.facts.Leases.Found, w.facts.Leases.Current = leases, leases

@@ -37,7 +37,7 @@ metadata: {name: shop, namespace: shop}
 spec:
   database:
     secretRef: {name: database}
-  schema: {policy: Observe}
+  schema: {policy: Verify}
   transports:
   - {name: async, type: doctrine, failureTransport: failed}
   - {name: failed, type: doctrine, inbox: false}

@@ -626,7 +626,7 @@ spec:
                     default: Apply
                     description: |-
                       policy is Apply (the operator applies its additive plan), Plan (it waits for
-                      approvedPlan) or Observe (the application's migrations own the table).
+                      approvedPlan) or Verify (the application's migrations own the table).
                     enum:
                     - Apply
                     - Plan
@@ -1319,8 +1319,8 @@ spec:
                                   description: source is the table or stream that
                                     was scanned.
                                   type: string
-                                withoutId:
-                                  description: withoutId is the number of those messages
+                                withoutID:
+                                  description: withoutID is the number of those messages
                                     that are known to have no id, and so no record.
                                   format: int64
                                   type: integer

@@ -21,7 +21,7 @@ type Queue struct {
 	// Messages is the number of messages.
 	Messages int64 `json:"messages"`
 	// WithoutID is the number of those messages that are known to have no id.
-	WithoutID int64 `json:"withoutId,omitempty"`
+	WithoutID int64 `json:"withoutID,omitempty"`
 	// Oldest is the earliest Message.Created, or zero if none is known.
 	Oldest time.Time `json:"oldestMessage,omitzero"`
 }

@@ -27,7 +27,7 @@ const (
 func TestSQL_FollowsSpec(t *testing.T) {
 	script := SQL(inbox(t, `database: {schema: shop, secretRef: {name: db}, pruningSecretRef: {name: pruning}}
   table: {name: records}
-  schema: {policy: Observe}
+  schema: {policy: Verify}
   transports:
   - {name: orders, type: doctrine, observe: {table: queue.messages}}
   - {name: mail, type: doctrine, observe: {secretRef: {name: elsewhere}}}`), Roles{Observe: "o", Migrate: "m", Prune: "p"})

@@ -120,7 +120,7 @@ type Report struct {
 	// message restarts at each retry.
 	OlderThanRecords int64 `json:"olderThanRecords"`
 	// WithoutID counts the messages that have no MessageIdStamp.
-	WithoutID int64 `json:"withoutId"`
+	WithoutID int64 `json:"withoutID"`
 	// OldFailedWithoutID counts those of them that failed over 7 days ago. They do not show that a
 	// sender still omits ids, so they do not set AtRisk.
 	OldFailedWithoutID int64 `json:"oldFailedWithoutId"`

@@ -284,8 +284,8 @@ func (r *Result) importSchemaPolicy() {
 		r.note("The operator or inbox migrate creates the inbox table. If the application uses Doctrine migrations, " +
 			"pass --project or set spec.schema.policy to Observe.")
 	case *migrations:
-		r.shared.set("schema.policy", string(v1alpha1.SchemaPolicyObserve), "", nil)
-		r.note("The application uses Doctrine migrations, so spec.schema.policy is Observe. " +
+		r.shared.set("schema.policy", string(v1alpha1.SchemaPolicyVerify), "", nil)
+		r.note("The application uses Doctrine migrations, so spec.schema.policy is Verify. " +
 			"Create the inbox table in a migration.")
 	}
 }
