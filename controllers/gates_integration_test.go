@@ -186,7 +186,7 @@ func TestWindowGrowth_WarnsDuringRun(t *testing.T) {
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
 		spec.Retention.Period = periodOf(1000 * time.Hour)
 		spec.Retention.ApplicationPeriod = v1alpha1.ApplicationNeverDeletes
-		spec.Redelivery.MaxDowntime = v1alpha1.Duration{Duration: metav1.Duration{Duration: 700 * time.Hour}}
+		spec.Redelivery.MaxDowntime = &v1alpha1.Duration{Duration: metav1.Duration{Duration: 700 * time.Hour}}
 	})
 	s.step(t)
 	must.Equal(t, s.inbox.Status.Pruning.LastRun.Result, v1alpha1.RunStopped)

@@ -62,7 +62,7 @@ type historyRetention struct {
 
 var (
 	// shortPeriod lies between Symfony's default retention and the one of shortenSymfonyRetention.
-	shortPeriod = historyRetention{"{period: 96h}", 7 * day, 4 * day}
+	shortPeriod = historyRetention{"{applicationPeriod: 7d, period: 96h}", 7 * day, 4 * day}
 	// omittedPeriod has an applicationPeriod above Symfony's default that records reach within a history.
 	omittedPeriod = historyRetention{"{applicationPeriod: 10d}", 10 * day, 10*day - 6*time.Hour}
 )

@@ -11,7 +11,6 @@ import (
 	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/manifest"
 	"github.com/messaginginbox/operator/internal/policy"
-	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/internal/telemetry/metrics"
 	"github.com/messaginginbox/operator/test/support/must"
 )
@@ -96,6 +95,7 @@ kind: MessagingInbox
 metadata: {name: orders}
 spec:
   database: {secretRef: {name: database}}
+  retention: {applicationPeriod: 7d}
   transports:
   - {name: orders, type: doctrine, failureTransport: failed}
   - {name: failed, type: doctrine, inbox: false, redelivery: {maxAge: 48h}}`
@@ -142,12 +142,12 @@ func TestRenewalSnapshot_ExpectsScheduledPauseThatEndsBeforeDeadline(t *testing.
 	friday := time.Date(2026, time.January, 2, 19, 0, 0, 0, time.UTC)
 	inbox := &v1alpha1.MessagingInbox{Spec: v1alpha1.MessagingInboxSpec{
 		Transports: []v1alpha1.Transport{
-			{Name: "orders", Type: v1alpha1.TransportDoctrine, Inbox: true, FailureTransport: "failed"},
-			{Name: "failed", Type: v1alpha1.TransportDoctrine},
+			{Name: "orders", Type: v1alpha1.TransportDoctrine, FailureTransport: "failed"},
+			{Name: "failed", Type: v1alpha1.TransportDoctrine, Inbox: new(false)},
 		},
+		Retention: v1alpha1.RetentionSpec{ApplicationPeriod: "7d"},
 	}}
 	inbox.Spec.Pruning.Schedule, inbox.Spec.Pruning.TimeZone = "*/15 7-19 * * 1-5", "UTC"
-	inbox.Spec.Redelivery.MaxDowntime.Duration.Duration = redelivery.DefaultMaxDowntime
 	for deadline, want := range map[time.Duration]time.Duration{70 * time.Hour: 61 * time.Hour, 50 * time.Hour: 2 * time.Hour} {
 		inbox.Status.Renewal = &v1alpha1.RenewalStatus{
 			LastScan: &metav1.Time{Time: friday}, Deadline: &metav1.Time{Time: friday.Add(deadline)},

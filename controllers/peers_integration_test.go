@@ -89,7 +89,7 @@ func TestSharedTable_AllowsDisjointTransports(t *testing.T) {
 	orders.step(t)
 	mail := orders.addPeer(t, orders.inbox.Namespace, "mail", func(spec *v1alpha1.MessagingInboxSpec) {
 		spec.Retention.Period = periodOf(48 * time.Hour)
-		spec.Transports = []v1alpha1.Transport{{Name: "mail", Type: v1alpha1.TransportAMQP, Inbox: true}}
+		spec.Transports = []v1alpha1.Transport{{Name: "mail", Type: v1alpha1.TransportAMQP}}
 	})
 	pgtest.ExecuteAt(t, orders.target(t),
 		`INSERT INTO messenger_inbox SELECT CASE n % 2 WHEN 0 THEN 'orders' ELSE 'mail' END, n::text, `+
@@ -108,7 +108,7 @@ func TestSharedTable_AllowsDisjointTransports(t *testing.T) {
 	orders.mustBeSafe(t)
 
 	change(t, mail.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
-		spec.Transports = append(spec.Transports, v1alpha1.Transport{Name: "orders", Type: v1alpha1.TransportAMQP, Inbox: true})
+		spec.Transports = append(spec.Transports, v1alpha1.Transport{Name: "orders", Type: v1alpha1.TransportAMQP})
 	})
 	mail.step(t)
 	mail.mustPruneAfter(t, 330*time.Hour)
@@ -125,7 +125,7 @@ func TestSharedTable_DetectsLossDespitePeerPruning(t *testing.T) {
 	mail := orders.addPeer(t, orders.inbox.Namespace, "mail", func(spec *v1alpha1.MessagingInboxSpec) {
 		spec.Retention.Period = periodOf(48 * time.Hour)
 		spec.Pruning.Schedule = "* * * * *"
-		spec.Transports = []v1alpha1.Transport{{Name: "mail", Type: v1alpha1.TransportAMQP, Inbox: true}}
+		spec.Transports = []v1alpha1.Transport{{Name: "mail", Type: v1alpha1.TransportAMQP}}
 	})
 	pgtest.ExecuteAt(t, orders.target(t),
 		"INSERT INTO messenger_inbox SELECT 'orders', n::text, now() AT TIME ZONE 'utc' - n * interval '1 hour' "+

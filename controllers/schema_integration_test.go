@@ -44,7 +44,7 @@ func TestSchema_PlanRequiresMatchingApproval(t *testing.T) {
 	}
 }
 
-func TestSchema_ObserveDoesNotMigrate(t *testing.T) {
+func TestSchema_VerifyDoesNotMigrate(t *testing.T) {
 	t.Parallel()
 	target := pgtest.Shared(t).NewDatabase(t)
 	inbox := createManaged(t, target, "schema: {policy: Verify}")

@@ -33,6 +33,7 @@ import (
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/test/support/apiserver"
 	"github.com/messaginginbox/operator/test/support/brokers"
+	"github.com/messaginginbox/operator/test/support/manifests"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/support/wait"
@@ -170,12 +171,9 @@ func newInbox(t *testing.T, namespace, spec string) *v1alpha1.MessagingInbox {
 	if !strings.Contains(spec, "database:") {
 		spec += "\n  database: {secretRef: {name: database}}"
 	}
-	inboxes := must.Get(manifest.Parse("test",
-		[]byte(
-			"apiVersion: messaginginbox.dev/v1alpha1\nkind: MessagingInbox\n"+
-				"metadata: {name: orders, namespace: "+namespace+"}\nspec:\n  "+spec,
-		))).Or(t)
-	return inboxes[0]
+	document := manifests.WithDefaultRetention("apiVersion: messaginginbox.dev/v1alpha1\nkind: MessagingInbox\n" +
+		"metadata: {name: orders, namespace: " + namespace + "}\nspec:\n  " + spec)
+	return must.Get(manifest.Parse("test", []byte(document))).Or(t)[0]
 }
 
 func apply(t *testing.T, object client.Object) {

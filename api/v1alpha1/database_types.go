@@ -97,10 +97,11 @@ type Identifier string
 // TableSpec names the inbox table, which must have the columns and keys that Symfony creates.
 type TableSpec struct {
 	// name of the table, without its schema. To select a schema, set spec.database.schema.
+	// Default: messenger_inbox.
 	// +optional
 	// +default="messenger_inbox"
 	// +kubebuilder:validation:XValidation:rule="!self.contains('.')",message="must not include a schema; set spec.database.schema instead"
-	Name Identifier `json:"name"`
+	Name Identifier `json:"name,omitempty"`
 
 	// owner is the role to which the operator assigns the table when it creates it. Set it if the
 	// login roles are temporary, as with Vault. They must be members of this role.
@@ -125,10 +126,10 @@ const (
 // SchemaSpec configures the table's migrations.
 type SchemaSpec struct {
 	// policy is Apply (the operator applies its additive plan), Plan (it waits for
-	// approvedPlan) or Verify (the application's migrations own the table).
+	// approvedPlan) or Verify (the application's migrations own the table). Default: Apply.
 	// +optional
 	// +default="Apply"
-	Policy SchemaPolicy `json:"policy"`
+	Policy SchemaPolicy `json:"policy,omitempty"`
 	// approvedPlan is the digest of the plan that may be applied under policy Plan: the
 	// value of status.schema.plan.digest.
 	// +optional

@@ -85,14 +85,10 @@ type ApplicationPeriod string
 // ApplicationNeverDeletes declares that the application deletes no records.
 const ApplicationNeverDeletes ApplicationPeriod = "Never"
 
-// Duration returns the period: the longest duration for Never, Symfony's default if it is empty, and
-// 0 if it is invalid.
+// Duration returns the period: the longest duration for Never, and 0 if it is empty or invalid.
 func (p ApplicationPeriod) Duration() time.Duration {
-	switch p {
-	case ApplicationNeverDeletes:
+	if p == ApplicationNeverDeletes {
 		return math.MaxInt64
-	case "":
-		return 168 * time.Hour
 	}
 	d, _ := ParseDuration(string(p))
 	return d

@@ -46,8 +46,13 @@ type MessagingInboxList struct {
 	Items           []MessagingInbox `json:"items"`
 }
 
+// A CEL rule requires retention.applicationPeriod, because the error of a required field cannot say
+// where the value comes from. The field has no default: a guess below Symfony's setting would delete
+// records that the application means to keep.
+
 // MessagingInboxSpec declares one inbox.
 //
+// +kubebuilder:validation:XValidation:rule="has(self.retention) && has(self.retention.applicationPeriod)",message="set it to Symfony's inbox.retention, which is 7d unless it was changed",fieldPath=".retention.applicationPeriod",reason=FieldValueRequired
 // +kubebuilder:validation:XValidation:rule="self.transports.all(t, !has(t.outbox) || t.outbox != t.name) && sets.contains(self.transports.map(t, t.name), self.transports.map(t, has(t.outbox), t.outbox))",message="outbox must name another transport in spec.transports",messageExpression="self.transports.map(t, has(t.outbox) && (t.outbox == t.name || !self.transports.exists(o, o.name == t.outbox)), 'transport ' + t.name + ': outbox must name another transport in spec.transports, not ' + t.outbox)[0]"
 // +kubebuilder:validation:XValidation:rule="self.transports.all(t, !has(t.failureTransport) || t.failureTransport != t.name) && sets.contains(self.transports.map(t, t.name), self.transports.map(t, has(t.failureTransport), t.failureTransport))",message="failureTransport must name another transport in spec.transports",messageExpression="self.transports.map(t, has(t.failureTransport) && (t.failureTransport == t.name || !self.transports.exists(o, o.name == t.failureTransport)), 'transport ' + t.name + ': failureTransport must name another transport in spec.transports, not ' + t.failureTransport)[0]"
 // +kubebuilder:validation:XValidation:rule="self.transports.all(t, !has(t.dispatchesAfterCurrentBus) || sets.contains(self.transports.filter(o, has(o.outbox)).map(o, o.name), t.dispatchesAfterCurrentBus))",message="each transport in dispatchesAfterCurrentBus must be declared in spec.transports and have an outbox"
@@ -66,22 +71,21 @@ type MessagingInboxSpec struct {
 	// table names the inbox table.
 	// +optional
 	// +default={}
-	Table TableSpec `json:"table"`
+	Table TableSpec `json:"table,omitzero"`
 
 	// schema configures the table's migrations.
 	// +optional
 	// +default={}
-	Schema SchemaSpec `json:"schema"`
+	Schema SchemaSpec `json:"schema,omitzero"`
 
-	// retention configures how long records are kept.
+	// retention configures how long records are kept. Its applicationPeriod is required.
 	// +optional
-	// +default={}
-	Retention RetentionSpec `json:"retention"`
+	Retention RetentionSpec `json:"retention,omitzero"`
 
 	// redelivery describes the workers of all transports.
 	// +optional
 	// +default={}
-	Redelivery RedeliverySpec `json:"redelivery"`
+	Redelivery RedeliverySpec `json:"redelivery,omitzero"`
 
 	// transports lists the transports that use the inbox, with their outboxes and failure
 	// transports.
@@ -108,7 +112,7 @@ type MessagingInboxSpec struct {
 	// pruning configures the deletion of expired records.
 	// +optional
 	// +default={}
-	Pruning PruningSpec `json:"pruning"`
+	Pruning PruningSpec `json:"pruning,omitzero"`
 }
 
 // RetentionSpec configures how long records are kept.
@@ -120,17 +124,16 @@ type RetentionSpec struct {
 	// keep the table small, once every failure queue is declared.
 	// +optional
 	Period *Duration `json:"period,omitempty"`
-	// marginPercent is added to the required window before the period is compared with it.
+	// marginPercent is added to the required window before the period is compared with it. Default: 10.
 	// +optional
 	// +default=10
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=1000
-	MarginPercent int32 `json:"marginPercent"`
-	// applicationPeriod is the age at which the application itself deletes records: Symfony's
-	// inbox.retention, or Never, which requires a period. The shorter of period and applicationPeriod
-	// protects a record.
+	MarginPercent *int32 `json:"marginPercent,omitempty"`
+	// applicationPeriod is required. It must equal Symfony's inbox.retention, the age at which the
+	// application itself deletes records, which is 7d unless it was changed. If the application deletes
+	// no records, set Never and a period. The shorter of period and applicationPeriod protects a record.
 	// +optional
-	// +default="168h"
 	ApplicationPeriod ApplicationPeriod `json:"applicationPeriod,omitempty"`
 }
 

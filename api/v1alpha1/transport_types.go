@@ -44,26 +44,26 @@ func ReservedTransportNames() []string {
 // RedeliverySpec describes the workers of all transports.
 type RedeliverySpec struct {
 	// maxDowntime is the longest worker outage, including the time to drain the backlog. If a
-	// message is observed to wait longer, its transport's window uses the observed wait.
+	// message is observed to wait longer, its transport's window uses the observed wait. Default: 24h.
 	// +optional
 	// +default="24h"
-	MaxDowntime Duration `json:"maxDowntime"`
+	MaxDowntime *Duration `json:"maxDowntime,omitempty"`
 	// lostAcks is the number of lost acknowledgements that the window allows for, per message and
-	// transport.
+	// transport. Default: 1.
 	// +optional
 	// +default=1
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=1000
-	LostAcks int32 `json:"lostAcks"`
+	LostAcks int32 `json:"lostAcks,omitempty"`
 	// maxHandlerTime is the longest time from receiving a message to finishing its handling. It
-	// includes any stall before the worker checks the inbox.
+	// includes any stall before the worker checks the inbox. Default: 60s.
 	// +optional
 	// +default="60s"
-	MaxHandlerTime Duration `json:"maxHandlerTime"`
-	// maxWorkerHang is the longest time until a hung or disconnected worker is killed.
+	MaxHandlerTime *Duration `json:"maxHandlerTime,omitempty"`
+	// maxWorkerHang is the longest time until a hung or disconnected worker is killed. Default: 2h.
 	// +optional
 	// +default="2h"
-	MaxWorkerHang Duration `json:"maxWorkerHang"`
+	MaxWorkerHang *Duration `json:"maxWorkerHang,omitempty"`
 }
 
 // Transport declares one transport.
@@ -88,10 +88,10 @@ type Transport struct {
 	// +required
 	Type TransportType `json:"type"`
 
-	// inbox declares whether the application records this transport's handled messages.
+	// inbox declares whether the application records this transport's handled messages. Default: true.
 	// +optional
 	// +default=true
-	Inbox bool `json:"inbox"`
+	Inbox *bool `json:"inbox,omitempty"`
 
 	// batchHandlers declares that this transport uses batch handlers. Symfony does not record their
 	// messages, so CoverageComplete warns that the inbox cannot protect them.

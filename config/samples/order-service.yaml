@@ -14,7 +14,7 @@ spec:
     secretRef:
       name: order-service-database
   retention:
-    applicationPeriod: 168h # Symfony's default inbox.retention
+    applicationPeriod: 365d # must equal Symfony's inbox.retention
   redelivery:
     maxDowntime: 24h # the longest expected worker outage
   transports:

@@ -15,6 +15,8 @@ spec:
   schema:
     # The operator creates the table. Set Verify if a Doctrine migration creates it (docs/guides/database.md).
     policy: Apply
+  retention:
+    applicationPeriod: 365d # must equal Symfony's inbox.retention
   transports:
   - name: async
     type: doctrine

@@ -22,9 +22,8 @@ import (
 var baseManifest string
 
 const (
-	database        = "orders"
-	aloneDatabase   = "symfony_alone"
-	unsafeRetention = "  retention: {period: 1h}\n"
+	database      = "orders"
+	aloneDatabase = "symfony_alone"
 	// initialHold covers the manifest's maxHandlerTime plus the margin. A new resource deletes no
 	// records for that long after its first scan.
 	initialHold = 3 * time.Second
@@ -57,7 +56,7 @@ Row 2 is recent: had it been handled, its record would still be there.
 Row 3 is so old that its record may have been deleted.`
 
 	refusalNote = `A message can be redelivered much later than that, and would find no record.
-The demo adds "retention: {period: 1h}" to the manifest.`
+The demo adds "period: 1h" to the manifest's retention.`
 )
 
 // backdateSQL moves the only message to the failure queue, makes it and its record 8 days old,
@@ -161,7 +160,8 @@ func (d *demo) play(ctx context.Context, server *pgtest.Server, operator driver)
 		}, state{1, 1, "0 days old"}},
 		{"Keeping records for only one hour would be unsafe, so the operator refuses it.", func() error {
 			d.indent(refusalNote)
-			return operator.refuse(ctx, manifest+unsafeRetention)
+			tooShort := strings.Replace(manifest, "retention: {", "retention: {period: 1h, ", 1)
+			return operator.refuse(ctx, tooShort)
 		}, state{1, 1, "0 days old"}},
 		{cleanup, collect, state{1, 1, "0 days old"}},
 		{retry, func() error { return d.retry(ctx, server, database) }, state{1, 1, ""}},

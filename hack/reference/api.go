@@ -40,21 +40,17 @@ func apiPage(definition []byte) (string, error) {
 // sections returns the section of an object, followed by those of its nested objects.
 func sections(path string, object schema) string {
 	var table, nested strings.Builder
-	table.WriteString("| Field | Type | Default | Description |\n|---|---|---|---|\n")
+	table.WriteString("| Field | Type | Description |\n|---|---|---|\n")
 	for _, name := range slices.Sorted(maps.Keys(object.Properties)) {
 		field := object.Properties[name]
 		typeName, ok := kubernetesTypes[name]
 		if !ok {
 			typeName = describeType(path+"."+name, field, &nested)
 		}
-		var defaultValue string
-		switch {
-		case field.Default != nil && string(field.Default.Raw) != "{}":
-			defaultValue = literal(*field.Default)
-		case slices.Contains(object.Required, name):
-			defaultValue = "required"
+		if slices.Contains(object.Required, name) {
+			typeName += ", required"
 		}
-		fmt.Fprintf(&table, "| `%s` | %s | %s | %s |\n", name, typeName, defaultValue, cellEscaper.Replace(field.Description))
+		fmt.Fprintf(&table, "| `%s` | %s | %s |\n", name, typeName, cellEscaper.Replace(field.Description))
 	}
 	return "\n## " + path + "\n\n" + table.String() + nested.String()
 }

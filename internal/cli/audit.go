@@ -165,7 +165,7 @@ func (a *auditFlags) options(inbox *v1alpha1.MessagingInbox, env runconfig.Env) 
 		switch {
 		case policy.OnlyExcludesTable(&inbox.Spec, transport) && transport.Observe.SecretRef == nil:
 			options.Excluded = append(options.Excluded, string(transport.Observe.Table))
-		case !transport.Inbox:
+		case !transport.HasInbox():
 			options.WithoutInbox = append(options.WithoutInbox, string(transport.Name))
 		case transport.BatchHandlers:
 			options.Batched = append(options.Batched, string(transport.Name))

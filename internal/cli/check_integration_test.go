@@ -20,6 +20,7 @@ kind: MessagingInbox
 metadata: {name: orders}
 spec:
   database: {secretRef: {name: orders-database}}
+  retention: {applicationPeriod: 7d}
   discardsFailedMessages: true
   transports: [{name: orders, type: amqp}]
 `

@@ -93,7 +93,7 @@ func put(t *testing.T, object client.Object) {
 func createInbox(t *testing.T, namespace, name string) *v1alpha1.MessagingInbox {
 	t.Helper()
 	document := "apiVersion: messaginginbox.dev/v1alpha1\nkind: MessagingInbox\nmetadata: {name: " + name +
-		", namespace: " + namespace + "}\nspec:\n" +
+		", namespace: " + namespace + "}\nspec:\n  retention: {applicationPeriod: 7d}\n" +
 		"  database: {secretRef: {name: database}}\n  discardsFailedMessages: true\n  transports: [{name: " +
 		"orders, type: amqp}]\n"
 	inboxes := must.Get(manifest.Parse("test", []byte(document))).Or(t)

@@ -110,7 +110,7 @@ func TestCheck_InspectsBusinessKeys(t *testing.T) {
 	t.Parallel()
 	manifest := filepath.Join(t.TempDir(), "inbox.yaml")
 	content := `{apiVersion: messaginginbox.dev/v1alpha1, kind: MessagingInbox, metadata: {name: orders}, ` +
-		`spec: {database: {secretRef: {name: database}},
+		`spec: {database: {secretRef: {name: database}}, retention: {applicationPeriod: 7d},
 		discardsFailedMessages: true, transports: [{name: orders, type: amqp}], businessKeys: [{table: payments, columns: [attempt]}]}}`
 	must.Succeed(t, os.WriteFile(manifest, []byte(content), 0o600))
 	for name, test := range map[string]struct {

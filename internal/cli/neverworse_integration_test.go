@@ -17,6 +17,7 @@ import (
 
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/test/support/consumer"
+	"github.com/messaginginbox/operator/test/support/manifests"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
@@ -315,8 +316,9 @@ func (s *shop) restore(dump string) {
 func (s *shop) prune() outcome {
 	s.t.Helper()
 	path := filepath.Join(s.t.TempDir(), "inbox.yaml")
-	must.Succeed(s.t, os.WriteFile(path, fmt.Appendf(nil,
-		"{apiVersion: messaginginbox.dev/v1alpha1, kind: MessagingInbox, metadata: {name: %s}, spec: {%s}}", s.name, s.spec), 0o600))
+	document := manifests.WithDefaultRetention(fmt.Sprintf(
+		"{apiVersion: messaginginbox.dev/v1alpha1, kind: MessagingInbox, metadata: {name: %s}, spec: {%s}}", s.name, s.spec))
+	must.Succeed(s.t, os.WriteFile(path, []byte(document), 0o600))
 	return finish(s.t, command(s.role.URL, append([]string{"prune", "-f", path}, s.flags...)...), nil)
 }
 

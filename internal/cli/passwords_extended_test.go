@@ -26,7 +26,7 @@ func TestOutput_IsIndependentOfPassword(t *testing.T) {
 	must.Succeed(t,
 		os.WriteFile(manifest,
 			[]byte("apiVersion: messaginginbox.dev/v1alpha1\nkind: MessagingInbox\nmetadata: {name: orders}\nspec: "+
-				"{database: {secretRef: {name: database}}, transports: [{name: orders, type: amqp}]}\n"), 0o600))
+				"{retention: {applicationPeriod: 7d}, transports: [{name: orders, type: amqp}]}\n"), 0o600))
 
 	const refuse = `CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql ` +
 		`AS 'BEGIN RAISE EXCEPTION ''a password is wrong''; END'; ` +

@@ -204,7 +204,7 @@ func TestWindowAndCompletion_ReadCluster(t *testing.T) {
 		"RetentionSafe: True (Succeeded)")
 	observed := createInbox(t, namespace, "observed")
 	observed.Spec.Transports = []v1alpha1.Transport{{
-		Name: "orders", Type: v1alpha1.TransportAMQP, Inbox: true,
+		Name: "orders", Type: v1alpha1.TransportAMQP,
 		Observe: &v1alpha1.ObserveSpec{SecretRef: &v1alpha1.SecretKeyReference{Name: "broker", Key: "url"}},
 	}}
 	must.Succeed(t, kubeClient(t).Update(t.Context(), observed))

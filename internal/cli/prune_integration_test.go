@@ -18,6 +18,7 @@ import (
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/internal/standalone"
+	"github.com/messaginginbox/operator/test/support/manifests"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/support/wait"
@@ -127,8 +128,9 @@ func writeManifest(t *testing.T, spec string) string {
 		spec = "discardsFailedMessages: true, transports: [{name: orders, type: amqp}, {name: mails, type: amqp}], " + spec
 	}
 	path := filepath.Join(t.TempDir(), "inbox.yaml")
-	must.Succeed(t, os.WriteFile(path, []byte(`{apiVersion: messaginginbox.dev/v1alpha1, kind: MessagingInbox,
-		metadata: {name: orders}, spec: {database: {secretRef: {name: database}}, `+spec+"}}"), 0o600))
+	document := manifests.WithDefaultRetention(`{apiVersion: messaginginbox.dev/v1alpha1, kind: MessagingInbox,
+		metadata: {name: orders}, spec: {database: {secretRef: {name: database}}, ` + spec + "}}")
+	must.Succeed(t, os.WriteFile(path, []byte(document), 0o600))
 	return path
 }
 

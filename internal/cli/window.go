@@ -176,7 +176,7 @@ type termJSON struct {
 }
 
 func windowDocument(inbox *v1alpha1.MessagingInbox, requirement redelivery.Requirement, safe bool) windowJSON {
-	withMargin, bounded := requirement.WithMargin(int64(inbox.Spec.Retention.MarginPercent))
+	withMargin, bounded := requirement.WithMargin(inbox.Spec.Retention.GetMarginPercent())
 	document := windowJSON{
 		Name:              inbox.Name,
 		Namespace:         inbox.Namespace,
@@ -250,12 +250,12 @@ func printWindowTable(
 		}
 		_, _ = fmt.Fprintf(table, "%swindow\t%s%s\n", prefix, windowText(window.Duration, window.Bounded), sumOrigin)
 	}
-	withMargin, bounded := requirement.WithMargin(int64(inbox.Spec.Retention.MarginPercent))
+	withMargin, bounded := requirement.WithMargin(inbox.Spec.Retention.GetMarginPercent())
 	if err := table.Flush(); err != nil {
 		return fmt.Errorf("printing the windows: %w", err)
 	}
 	summary := fmt.Sprintf("\nLongest window: %s, with a %d%% margin: %s\n",
-		windowText(requirement.Required, requirement.Bounded), inbox.Spec.Retention.MarginPercent, windowText(withMargin, bounded))
+		windowText(requirement.Required, requirement.Bounded), inbox.Spec.Retention.GetMarginPercent(), windowText(withMargin, bounded))
 	summary += fmt.Sprintf("RetentionSafe: %s (%s). %s\n", s.State(&safe), safe.Reason, s.clean(safe.Message))
 	return s.print(summary)
 }

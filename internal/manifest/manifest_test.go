@@ -9,42 +9,64 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/test/support/manifests"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-// minimalManifest is a minimal manifest. The %s verb appends fields to its spec.
-const minimalManifest = `
+// manifestHeader is the start of a manifest. Further fields of the spec can be appended.
+const manifestHeader = `
 apiVersion: messaginginbox.dev/v1alpha1
 kind: MessagingInbox
 metadata: {name: shop}
 spec:
   database: {secretRef: {name: shop-database}}
-%s`
+`
+
+func manifestWith(spec string) []byte {
+	return []byte(manifests.WithDefaultRetention(manifestHeader + spec))
+}
 
 const oneTransport = "  transports: [{name: orders, type: amqp}]\n"
 
 func TestParse_AppliesDefaults(t *testing.T) {
-	inboxes := must.Get(Parse("shop.yaml", fmt.Appendf(nil, minimalManifest, oneTransport))).Or(t)
+	inboxes := must.Get(Parse("shop.yaml", manifestWith(oneTransport))).Or(t)
 	spec := inboxes[0].Spec
 	if spec.Table.Name != "messenger_inbox" {
 		t.Errorf("table = %+v", spec.Table)
 	}
-	if spec.Retention.Period != nil || spec.Retention.MarginPercent != 10 || spec.Retention.ApplicationPeriod != "168h" {
+	if spec.Retention.Period != nil || *spec.Retention.MarginPercent != 10 {
 		t.Errorf("retention = %+v", spec.Retention)
 	}
 	if spec.Schema.Policy != v1alpha1.SchemaPolicyApply || spec.Suspend {
 		t.Errorf("schema = %+v, suspend = %t", spec.Schema, spec.Suspend)
 	}
-	redelivery := v1alpha1.RedeliverySpec{
-		MaxDowntime: hours(24), LostAcks: 1,
-		MaxHandlerTime: minutes(1), MaxWorkerHang: hours(2),
-	}
-	must.Equal(t, spec.Redelivery, redelivery, "redelivery")
-	if !spec.Transports[0].Inbox || spec.Transports[0].BatchHandlers {
+	must.Equal(t, *spec.Redelivery.MaxDowntime, hours(24), "maxDowntime")
+	must.Equal(t, spec.Redelivery.LostAcks, 1, "lostAcks")
+	must.Equal(t, *spec.Redelivery.MaxHandlerTime, minutes(1), "maxHandlerTime")
+	must.Equal(t, *spec.Redelivery.MaxWorkerHang, hours(2), "maxWorkerHang")
+	if !*spec.Transports[0].Inbox || spec.Transports[0].BatchHandlers {
 		t.Errorf("transport = %+v", spec.Transports[0])
 	}
 	if spec.Pruning.Schedule != "H * * * *" || spec.Pruning.MaxDuration != minutes(10) {
 		t.Errorf("pruning = %+v", spec.Pruning)
+	}
+}
+
+func TestGetters_ReturnDefaultsOfCRD(t *testing.T) {
+	defaulted := must.Get(Parse("shop.yaml", manifestWith(oneTransport))).Or(t)[0].Spec
+	unset := v1alpha1.MessagingInboxSpec{Transports: []v1alpha1.Transport{{}}}
+	must.Equal(t, unset.Transports[0].HasInbox(), defaulted.Transports[0].HasInbox())
+	must.Equal(t, unset.Retention.GetMarginPercent(), defaulted.Retention.GetMarginPercent())
+	must.Equal(t, unset.Redelivery.GetMaxDowntime(), defaulted.Redelivery.GetMaxDowntime())
+	must.Equal(t, unset.Redelivery.GetMaxHandlerTime(), defaulted.Redelivery.GetMaxHandlerTime())
+	must.Equal(t, unset.Redelivery.GetMaxWorkerHang(), defaulted.Redelivery.GetMaxWorkerHang())
+}
+
+func TestParse_RequiresApplicationPeriod(t *testing.T) {
+	for _, retention := range []string{"", "  retention:", "  retention: {period: 30d}", "  retention: {applicationPeriod: null}"} {
+		_, err := Parse("shop.yaml", []byte(manifestHeader+oneTransport+retention))
+		must.Fail(t, err, "spec.retention.applicationPeriod: Required value",
+			"Symfony's inbox.retention, which is 7d unless it was changed")
 	}
 }
 
@@ -78,7 +100,7 @@ func TestParse_AcceptsValidManifests(t *testing.T) {
 		"schedule descriptor": oneTransport + "  pruning: {schedule: '@hourly'}",
 	} {
 		t.Run(name, func(t *testing.T) {
-			if _, err := Parse("shop.yaml", fmt.Appendf(nil, minimalManifest, spec)); err != nil {
+			if _, err := Parse("shop.yaml", manifestWith(spec)); err != nil {
 				t.Error(err)
 			}
 		})
@@ -252,7 +274,7 @@ func TestParse_RejectsInvalidManifests(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, err := Parse("shop.yaml", fmt.Appendf(nil, minimalManifest, test.spec))
+			_, err := Parse("shop.yaml", manifestWith(test.spec))
 			must.Fail(t, err, test.want)
 		})
 	}
@@ -266,7 +288,7 @@ func TestParse_ShowsValidDurationForYearsAndBareNumbers(t *testing.T) {
 		"spec.transports[0].redelivery.maxAge": "  transports: [{name: a, type: amqp, redelivery: {maxAge: VALUE}}]",
 	} {
 		for _, value := range []string{"1y", "31536000", `"31536000"`, "0", "1.5"} {
-			content := fmt.Appendf(nil, minimalManifest, strings.Replace(spec, "VALUE", value, 1))
+			content := manifestWith(strings.Replace(spec, "VALUE", value, 1))
 			_, err := Parse("shop.yaml", content)
 			must.Fail(t, err, field, "a duration such as", "365d")
 		}
@@ -275,7 +297,7 @@ func TestParse_ShowsValidDurationForYearsAndBareNumbers(t *testing.T) {
 
 func TestParse_HandlesMultipleDocuments(t *testing.T) {
 	secret := "apiVersion: v1\nkind: Secret\nmetadata: {name: shop-database}\n"
-	good := fmt.Sprintf(minimalManifest, oneTransport)
+	good := string(manifestWith(oneTransport))
 
 	inboxes, err := Parse("all.yaml", []byte(secret+"---\n"+good+"---\n"+good))
 	if err != nil || len(inboxes) != 2 {

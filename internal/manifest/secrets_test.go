@@ -11,7 +11,7 @@ import (
 func TestRead_RequiresNoSecret(t *testing.T) {
 	content := []byte(`{apiVersion: messaginginbox.dev/v1alpha1, kind: MessagingInbox, metadata: {name: orders}, spec: {transports: [
 		{name: a/b, type: redis, observe: {}}, {name: c, type: redis, observe: {}}, {name: d, type: amqp, observe: {queue: d}},
-		{name: local, type: doctrine, observe: {}}, {name: unobserved, type: redis}]}}`)
+		{name: local, type: doctrine, observe: {}}, {name: unobserved, type: redis}], retention: {applicationPeriod: 7d}}}`)
 	must.Get(Parse("inbox.yaml", content)).Fails(t, "spec.database")
 
 	path := filepath.Join(t.TempDir(), "inbox.yaml")

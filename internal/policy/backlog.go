@@ -40,7 +40,7 @@ func overdueWaits(spec *v1alpha1.MessagingInboxSpec, observations Observations) 
 		t := &spec.Transports[i]
 		w := overdueWait{
 			transport: t, wait: observations.waitForWorkers(string(t.Name), redelivery.Type(t.Type)),
-			field: "maxDowntime", limit: spec.Redelivery.MaxDowntime.Duration.Duration,
+			field: "maxDowntime", limit: spec.Redelivery.GetMaxDowntime(),
 		}
 		if t.Redelivery != nil && t.Redelivery.Window != nil {
 			w.field = "window"
@@ -60,7 +60,7 @@ func delivering(spec *v1alpha1.MessagingInboxSpec) map[v1alpha1.TransportName]bo
 	found := map[v1alpha1.TransportName]bool{}
 	chains := FailureTransports(spec)
 	for i := range spec.Transports {
-		if transport := &spec.Transports[i]; transport.Inbox || len(chains[string(transport.Name)]) > 0 {
+		if transport := &spec.Transports[i]; transport.HasInbox() || len(chains[string(transport.Name)]) > 0 {
 			found[transport.Name] = true
 			found[transport.Outbox] = true
 		}

@@ -14,7 +14,7 @@ import (
 func CoveredTransports(spec *v1alpha1.MessagingInboxSpec) []string {
 	var names []string
 	for i := range spec.Transports {
-		if spec.Transports[i].Inbox {
+		if spec.Transports[i].HasInbox() {
 			names = append(names, string(spec.Transports[i].Name))
 		}
 	}
@@ -159,7 +159,7 @@ func UnusedFailureTransports(spec *v1alpha1.MessagingInboxSpec) []string {
 }
 
 func redeliversWithoutInbox(transport *v1alpha1.Transport) bool {
-	return !transport.Inbox && canRedeliver(transport)
+	return !transport.HasInbox() && canRedeliver(transport)
 }
 
 // canRedeliver reports whether a transport's messages can be redelivered. Without a broker, this

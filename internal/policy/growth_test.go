@@ -113,7 +113,7 @@ func TestRequiresRecordsBefore_NeedsCutoffBoundedWindowAndCoveredTransport(t *te
 	must.Equal(t, evaluated(t, 0, 400).requiresRecordsBefore(hoursAgo(100), start), false, "unbounded")
 
 	uncovered := evaluated(t, 300, 400)
-	uncovered.Spec.Transports[0].Inbox = false
+	uncovered.Spec.Transports[0].Inbox = new(false)
 	must.Equal(t, uncovered.requiresRecordsBefore(hoursAgo(100), start), false, "no covered transport")
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/manifest"
+	"github.com/messaginginbox/operator/test/support/manifests"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -20,13 +21,14 @@ var start = time.Date(2026, 5, 4, 12, 0, 0, 0, time.UTC)
 // declared parses a spec and applies the CRD's defaults.
 func declared(t testing.TB, spec string) *v1alpha1.MessagingInboxSpec {
 	t.Helper()
-	inboxes := must.Get(
-		manifest.Parse("test",
-			[]byte(
-				"apiVersion: messaginginbox.dev/v1alpha1\nkind: MessagingInbox\nmetadata: {name: "+
-					"orders}\nspec:\n  database: {secretRef: {name: database}}\n  discardsFailedMessages: true\n  "+
-					spec))).Or(t)
-	return &inboxes[0].Spec
+	document := manifests.WithDefaultRetention(`apiVersion: messaginginbox.dev/v1alpha1
+kind: MessagingInbox
+metadata: {name: orders}
+spec:
+  database: {secretRef: {name: database}}
+  discardsFailedMessages: true
+  ` + spec)
+	return &must.Get(manifest.Parse("test", []byte(document))).Or(t)[0].Spec
 }
 
 func mustBe(t testing.TB, condition metav1.Condition, status metav1.ConditionStatus, reason string, says ...string) {

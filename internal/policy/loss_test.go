@@ -93,7 +93,7 @@ func TestSoleQueueTable_OnlyIfNoMessageCanBeElsewhere(t *testing.T) {
 		"broker":       func(r *Resource) { r.Spec.Transports[0].Type = v1alpha1.TransportAMQP },
 		"second table": func(r *Resource) { r.Spec.Transports[0].Observe = &v1alpha1.ObserveSpec{Table: "other"} },
 		"replay": func(r *Resource) {
-			r.Spec.Transports[0].Redelivery = &v1alpha1.TransportRedelivery{ReplayWindow: &r.Spec.Redelivery.MaxDowntime}
+			r.Spec.Transports[0].Redelivery = &v1alpha1.TransportRedelivery{ReplayWindow: r.Spec.Redelivery.MaxDowntime}
 		},
 		"unbounded window": func(r *Resource) { r.State.Required = nil },
 		"earlier spec":     func(r *Resource) { r.State.Previous = &PreviousRetention{} },
@@ -186,7 +186,7 @@ func TestProtectedAge_IsShorterOfRequiredAndEffective(t *testing.T) {
 	must.Equal(t, evaluated(t, 0, 168).ProtectedAge(), 168*time.Hour)
 	r.Spec.Retention.ApplicationPeriod = "60h"
 	must.Equal(t, r.ProtectedAge(), 60*time.Hour)
-	r.Spec.Transports[0].Inbox = false
+	r.Spec.Transports[0].Inbox = new(false)
 	must.Equal(t, r.ProtectedAge(), 0)
 }
 

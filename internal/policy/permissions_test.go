@@ -60,7 +60,7 @@ func TestEvaluate_DoubtStopsOnlyWhatItMakesUnsafe(t *testing.T) {
 		"pruning suspended": {"pruning: {suspend: true}", nil, "renew ready", "Suspended"},
 		"invalid schedule":  {"pruning: {schedule: '61 * * * *'}", nil, "renew", "InvalidSpec"},
 		"short retention":   {"retention: {period: 1h}", nil, "renew", "TooShort"},
-		"no inbox":          {"", func(w *world) { w.inbox.Spec.Transports[0].Inbox = false }, "", "Blocked"},
+		"no inbox":          {"", func(w *world) { w.inbox.Spec.Transports[0].Inbox = new(false) }, "", "Blocked"},
 		"unreachable":       {"", unreachable, "", "Unreachable"},
 		"no database URL":   {"", func(w *world) { w.facts = Facts{Standalone: true, Cluster: &ClusterFacts{}} }, "ready", "NotInspected"},
 		"missing table":     {"", func(w *world) { w.facts.Database.Schema = missingTable() }, "", "TableMissing"},

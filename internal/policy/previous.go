@@ -279,7 +279,7 @@ func (r *Resource) setRetentionStatus(requirement redelivery.Requirement) {
 	status.Required = nil
 
 	effective := effectiveRetention(&r.Spec)
-	if rounded, bounded := requirement.Recommended(int64(r.Spec.Retention.MarginPercent), effective); bounded {
+	if rounded, bounded := requirement.Recommended(r.Spec.Retention.GetMarginPercent(), effective); bounded {
 		status.Required = &v1alpha1.CompactDuration{Duration: rounded}
 	}
 }
@@ -290,13 +290,13 @@ func endOf(retention time.Duration, now time.Time) time.Time {
 }
 
 func (r *Resource) withMargin(window time.Duration) time.Duration {
-	required, _ := redelivery.Requirement{Bounded: true, Required: window}.WithMargin(int64(r.Spec.Retention.MarginPercent))
+	required, _ := redelivery.Requirement{Bounded: true, Required: window}.WithMargin(r.Spec.Retention.GetMarginPercent())
 	return required
 }
 
 // requiredRetention returns the longest window plus the margin, or nil if it is unbounded.
 func requiredRetention(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement) *time.Duration {
-	required, bounded := requirement.WithMargin(int64(spec.Retention.MarginPercent))
+	required, bounded := requirement.WithMargin(spec.Retention.GetMarginPercent())
 	if !bounded || len(requirement.Undeclared) > 0 {
 		return nil
 	}

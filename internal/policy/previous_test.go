@@ -112,7 +112,7 @@ func TestRetentionSafe_RefusesApplicationPeriodThatDeletesRequiredRecordsAtOnce(
 
 func TestSetRequirement_RoundsOnlyTheStatus(t *testing.T) {
 	r := evaluated(t, 91, 200)
-	r.Spec.Retention.MarginPercent, r.Spec.Retention.ApplicationPeriod = 10, "168h"
+	r.Spec.Retention.MarginPercent, r.Spec.Retention.ApplicationPeriod = new(int32(10)), "168h"
 	r.setRequirement(Requirement(&r.Spec), start)
 	must.Equal(t, *r.State.Required, 100*time.Hour+6*time.Minute)
 	must.Equal(t, r.Status.Retention.Required.Duration, 101*time.Hour)

@@ -87,7 +87,7 @@ func TestObservation_RaisesShortDeclaredWindow(t *testing.T) {
 	result := seen("a", queuestate.Observation{Settings: queuestate.Settings{ConsumerTimeout: new(4 * time.Hour)}})
 	requirement, overrides := ObservedRequirement(withSettings(t, "amqp", "window: 1h"), mergeProbes([]queuestate.Result{result}, nil, nil, noon))
 	computed := withSettings(t, "amqp", "consumerTimeout: 4h")
-	computed.Redelivery.MaxDowntime = v1alpha1.Duration{}
+	computed.Redelivery.MaxDowntime = &v1alpha1.Duration{}
 	must.Equal(t, requirement.Required, Requirement(computed).Required)
 	must.Contain(t, strings.Join(overrides, "; "), "a has a window of", "not 1h")
 }

@@ -150,7 +150,7 @@ func neverRecorded(spec *v1alpha1.MessagingInboxSpec, last map[string]time.Time)
 	var missing []v1alpha1.TransportName
 	for i := range spec.Transports {
 		transport := &spec.Transports[i]
-		recordsMessages := transport.Inbox && !transport.BatchHandlers
+		recordsMessages := transport.HasInbox() && !transport.BatchHandlers
 		hasOwnMessages := !auxiliary[transport.Name] && redelivery.Type(transport.Type).HasBroker()
 		_, seen := last[string(transport.Name)]
 		if recordsMessages && hasOwnMessages && !seen {

@@ -32,7 +32,7 @@ func require(spec *v1alpha1.MessagingInboxSpec, transports []redelivery.Transpor
 			oneSnapshot = false
 		}
 	}
-	return redelivery.RequireWithRenewal(transports, redelivery.NewScans(spec.Redelivery.MaxDowntime.Duration.Duration, oneSnapshot))
+	return redelivery.RequireWithRenewal(transports, redelivery.NewScans(spec.Redelivery.GetMaxDowntime(), oneSnapshot))
 }
 
 // hasDeadline reports whether scans have a deadline. They have none if Symfony never deletes records,
@@ -58,10 +58,10 @@ func planRenewal(spec *v1alpha1.MessagingInboxSpec, observations Observations, h
 		return RenewalPlan{}
 	}
 	transports := backloggedTransports(spec, observations)
-	margin := int64(spec.Retention.MarginPercent)
+	margin := spec.Retention.GetMarginPercent()
 	requirement := require(spec, transports)
 	scanned := ScannedTransports(spec)
-	maxDowntime := spec.Redelivery.MaxDowntime.Duration.Duration
+	maxDowntime := spec.Redelivery.GetMaxDowntime()
 	plan := RenewalPlan{Policy: requirement.RenewalPolicy(margin), MaxAge: math.MaxInt64, MaxDowntime: maxDowntime}
 	if len(scanned) == 0 { // Undeclared tables affect the safe cutoff, but not the required retention.
 		plan.Policy = redelivery.RequireWithRenewal(transports, redelivery.NewScans(maxDowntime, false)).RenewalPolicy(margin)

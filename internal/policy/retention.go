@@ -26,7 +26,7 @@ func describeLimit(spec *v1alpha1.MessagingInboxSpec) string {
 func RetentionSafe(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement) metav1.Condition {
 	const conditionType = v1alpha1.ConditionRetentionSafe
 	effective := effectiveRetention(spec)
-	margin := int64(spec.Retention.MarginPercent)
+	margin := spec.Retention.GetMarginPercent()
 	period := describeLimit(spec)
 	required, bounded := requirement.Recommended(margin, effective)
 	switch {
@@ -130,7 +130,7 @@ func replayWindowHint(requirement redelivery.Requirement) string {
 // raiseAdvice names the periods to raise. The application's configuration must change before
 // applicationPeriod, because that field only describes it.
 func raiseAdvice(retention v1alpha1.RetentionSpec, requirement redelivery.Requirement) string {
-	margin := int64(retention.MarginPercent)
+	margin := retention.GetMarginPercent()
 	required, _ := requirement.Recommended(margin, 0)
 	if redelivery.Protects(retention.ApplicationPeriod.Duration(), requirement, margin) {
 		return fmt.Sprintf("Set spec.retention.period to %s or more.", display.Duration(required))

@@ -153,7 +153,7 @@ func OnlyExcludesTable(spec *v1alpha1.MessagingInboxSpec, t *v1alpha1.Transport)
 	if !namesTable(t) || canScan(t) {
 		return false
 	}
-	carriesMessages := t.Inbox || t.FailureTransport != "" || auxiliaryTransports(spec)[t.Name]
+	carriesMessages := t.HasInbox() || t.FailureTransport != "" || auxiliaryTransports(spec)[t.Name]
 	return !carriesMessages
 }
 

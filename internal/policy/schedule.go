@@ -40,7 +40,7 @@ const DefaultSchedule = "H * * * *"
 // scheduleTooRare reports whether a scheduled run would miss its renewal deadline. It is false for an
 // invalid schedule, which PruningHealthy reports.
 func scheduleTooRare(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement) bool {
-	policy := requirement.RenewalPolicy(int64(spec.Retention.MarginPercent))
+	policy := requirement.RenewalPolicy(spec.Retention.GetMarginPercent())
 	application := spec.Retention.ApplicationPeriod.Duration()
 	ticks, err := schedule.Parse(string(spec.Pruning.Schedule), spec.Pruning.TimeZone, 0)
 	if err != nil || policy.Interval == 0 || !hasDeadline(policy, application) {

@@ -25,7 +25,7 @@ func declaredTransports(spec *v1alpha1.MessagingInboxSpec) []redelivery.Transpor
 	transports := make([]redelivery.Transport, 0, len(spec.Transports))
 	senders := map[v1alpha1.TransportName]bool{}
 	for i := range spec.Transports {
-		if transport := &spec.Transports[i]; transport.Inbox {
+		if transport := &spec.Transports[i]; transport.HasInbox() {
 			// An outbox needs a failure transport too, for messages that the relay cannot publish.
 			senders[transport.Name] = true
 			senders[transport.Outbox] = true
@@ -59,7 +59,7 @@ func declaredTransport(transport *v1alpha1.Transport, common v1alpha1.Redelivery
 		Name:                 string(transport.Name),
 		Type:                 redelivery.Type(transport.Type),
 		Path:                 fmt.Sprintf("spec.transports[%s]", transport.Name),
-		Inbox:                transport.Inbox,
+		Inbox:                transport.HasInbox(),
 		Outbox:               string(transport.Outbox),
 		FailureTransport:     string(transport.FailureTransport),
 		Window:               setting(own.Window),
@@ -70,10 +70,10 @@ func declaredTransport(transport *v1alpha1.Transport, common v1alpha1.Redelivery
 		MaxAge:               setting(own.MaxAge),
 		Scanned:              canScan(transport),
 		LostAcks:             defaulted(int64(common.LostAcks), redelivery.DefaultLostAcks),
-		MaxDowntime:          defaulted(common.MaxDowntime.Duration.Duration, redelivery.DefaultMaxDowntime),
+		MaxDowntime:          defaulted(common.GetMaxDowntime(), redelivery.DefaultMaxDowntime),
 		ReplayWindow:         setting(own.ReplayWindow),
-		MaxHandlerTime:       defaulted(common.MaxHandlerTime.Duration.Duration, redelivery.DefaultMaxHandlerTime),
-		MaxWorkerHang:        defaulted(common.MaxWorkerHang.Duration.Duration, redelivery.DefaultMaxWorkerHang),
+		MaxHandlerTime:       defaulted(common.GetMaxHandlerTime(), redelivery.DefaultMaxHandlerTime),
+		MaxWorkerHang:        defaulted(common.GetMaxWorkerHang(), redelivery.DefaultMaxWorkerHang),
 	}
 	if own.MaxHandlerTime != nil {
 		declared.MaxHandlerTime = setting(own.MaxHandlerTime)

@@ -28,8 +28,8 @@ func TestManifests_ReportsOnlyFeaturesInUse(t *testing.T) {
 	inbox.Spec.Database.HandlerSecretRefs = []v1alpha1.SecretKeyReference{{Name: "handler"}}
 	inbox.Spec.BusinessKeys = []v1alpha1.BusinessKey{{Table: "payments"}}
 	inbox.Spec.Transports = []v1alpha1.Transport{
-		{Name: "orders", Type: v1alpha1.TransportDoctrine, Inbox: true, FailureTransport: "failed"},
-		{Name: "failed", Type: v1alpha1.TransportDoctrine, Observe: &v1alpha1.ObserveSpec{}},
+		{Name: "orders", Type: v1alpha1.TransportDoctrine, FailureTransport: "failed"},
+		{Name: "failed", Type: v1alpha1.TransportDoctrine, Inbox: new(false), Observe: &v1alpha1.ObserveSpec{}},
 	}
 	must.EqualList(t, checks(), policy.Checks())
 }

@@ -78,6 +78,7 @@ kind: MessagingInbox
 metadata: {namespace: default, name: orders}
 spec:
   database: {secretRef: {name: database}}
+  retention: {applicationPeriod: 7d}
   transports: [{name: orders, type: amqp}]
 `)}
 	must.Succeed(t, h.kube.Create(t.Context(), inbox))

@@ -24,6 +24,7 @@ kind: MessagingInbox
 metadata: {name: orders}
 spec:
   database: {secretRef: {name: database}}
+  retention: {applicationPeriod: 7d}
   discardsFailedMessages: true
   transports: [{name: orders, type: amqp}]
   pruning: {schedule: "* * * * *"}

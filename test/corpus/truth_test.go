@@ -141,7 +141,7 @@ func (want truth) checkManifest(t *testing.T, config *messenger.Configuration, d
 func (want trueTransport) check(t *testing.T, got v1alpha1.Transport, inboxConnection string) {
 	t.Helper()
 	must.Equal(t, got.Type, v1alpha1.TransportDoctrine, got.Name)
-	must.Equal(t, got.Inbox, want.Inbox.Enabled, got.Name, "inbox")
+	must.Equal(t, got.HasInbox(), want.Inbox.Enabled, got.Name, "inbox")
 	must.Equal(t, string(cmp.Or(got.FailureTransport, got.Name)), want.FailureTransport, got.Name)
 	must.Equal(t, got.Observe.Queue, want.Doctrine.Queue, got.Name)
 	must.Equal(t, cmp.Or(string(got.Observe.Table), "messenger_messages"), want.Doctrine.Table, got.Name)

@@ -23,6 +23,7 @@ kind: MessagingInbox
 metadata: {name: orders}
 spec:
   database: {secretRef: {name: database}}
+  retention: {applicationPeriod: 7d}
   transports:
   - {name: orders, type: doctrine, failureTransport: failed}
   - {name: failed, type: doctrine, inbox: false}

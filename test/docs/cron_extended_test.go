@@ -144,7 +144,8 @@ func TestCronGuide_WarnsOfUnreachableRabbitMQ(t *testing.T) {
 	pgtest.ExecuteAt(t, r.database, symfony.InboxTable, symfony.InboxIndex)
 	r.save(t, `# inbox.yaml
 {apiVersion: messaginginbox.dev/v1alpha1, kind: MessagingInbox, metadata: {name: orders},
-  spec: {discardsFailedMessages: true, transports: [{name: async, type: amqp, observe: {queue: messages}}]}}`)
+  spec: {retention: {applicationPeriod: 7d},
+    discardsFailedMessages: true, transports: [{name: async, type: amqp, observe: {queue: messages}}]}}`)
 
 	r.follow(t, "1. Install the CLI", "RabbitMQ", "8. Schedule and monitor it")
 	must.Contain(t, r.runFromCron(t, r.crontab[0], 0), "Warning: Cannot probe transport async", "127.0.0.1:1")

@@ -8,6 +8,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/test/support/environment"
+	"github.com/messaginginbox/operator/test/support/manifests"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -67,7 +68,8 @@ func TestReady_BlocksKubectlWait(t *testing.T) {
 func TestApply_CausesNoDrift(t *testing.T) {
 	t.Parallel()
 	app := newTeam(t)
-	manifest := manifestHeader + "  database: {secretRef: {name: database}}\n  discardsFailedMessages: true\n  " + safe
+	manifest := manifests.WithDefaultRetention(
+		manifestHeader + "  database: {secretRef: {name: database}}\n  discardsFailedMessages: true\n  " + safe)
 	serverSide := func(verb string) string {
 		t.Helper()
 		return must.Get(env.KubectlWith(t.Context(), manifest, "-n", app.namespace, verb,

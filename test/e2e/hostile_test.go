@@ -86,6 +86,7 @@ kind: MessagingInbox
 metadata: {name: %s}
 spec:
   database: {secretRef: {name: hostile-databases, key: %[1]s}}
+  retention: {applicationPeriod: 7d}
   discardsFailedMessages: true
   transports: [{name: orders, type: amqp}]
 `, name)

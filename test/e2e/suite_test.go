@@ -24,6 +24,7 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/test/support/apiserver"
 	"github.com/messaginginbox/operator/test/support/environment"
+	"github.com/messaginginbox/operator/test/support/manifests"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/support/wait"
@@ -94,7 +95,7 @@ func (app team) apply(t *testing.T, spec string) {
 		spec += "\ndatabase: {secretRef: {name: database}}"
 	}
 	indented := "  " + strings.ReplaceAll(strings.TrimSpace(spec), "\n", "\n  ")
-	must.Succeed(t, env.Apply(t.Context(), app.namespace, manifestHeader+indented+"\n"))
+	must.Succeed(t, env.Apply(t.Context(), app.namespace, manifests.WithDefaultRetention(manifestHeader+indented+"\n")))
 }
 
 func (app team) inbox(t *testing.T) *v1alpha1.MessagingInbox {

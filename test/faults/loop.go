@@ -44,7 +44,7 @@ kind: MessagingInbox
 metadata: {name: loop}
 spec:
   database: {secretRef: {name: database}}
-  retention: {period: %s, marginPercent: 0}
+  retention: {applicationPeriod: 7d, period: %s, marginPercent: 0}
   redelivery: {maxDowntime: %s, maxHandlerTime: 200ms, lostAcks: 1}
   discardsFailedMessages: true
   transports:

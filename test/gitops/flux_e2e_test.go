@@ -12,6 +12,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/test/support/environment"
+	"github.com/messaginginbox/operator/test/support/manifests"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/support/wait"
@@ -222,7 +223,7 @@ func (c *cluster) testRaisedRetention(t *testing.T) {
 // release commits a version of the workers, and the inbox with one additional spec field.
 func (c *cluster) release(t *testing.T, version, field string) {
 	t.Helper()
-	c.write(t, "apps/shop/inbox/inbox.yaml", fmt.Sprintf(inboxManifest, field))
+	c.write(t, "apps/shop/inbox/inbox.yaml", manifests.WithDefaultRetention(fmt.Sprintf(inboxManifest, field)))
 	c.write(t, "apps/shop/workers/workers.yaml", fmt.Sprintf(workersManifest, version))
 	c.git(t, "add", ".")
 	c.git(t, "commit", "-m", version)

@@ -81,6 +81,7 @@ kind: MessagingInbox
 metadata: {name: shop}
 spec:
   database: {secretRef: {name: shop, key: url}}
+  retention: {applicationPeriod: 7d}
   transports:
   - {name: orders, type: %s, failureTransport: failed, redelivery: {window: 1h, %s}}
   - {name: failed, type: doctrine}

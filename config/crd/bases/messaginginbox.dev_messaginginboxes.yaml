@@ -460,8 +460,9 @@ spec:
                     type: object
                   maxDuration:
                     default: 10m
-                    description: maxDuration is the time limit of one run. The next
-                      run deletes any remaining records.
+                    description: |-
+                      maxDuration is the time limit of one run. The next run deletes any remaining records.
+                      Default: 10m.
                     maxLength: 40
                     type: string
                     x-kubernetes-validations:
@@ -495,6 +496,7 @@ spec:
                       schedule of the pruning Jobs: a five-field cron expression or a descriptor such as @hourly. H
                       in the minute or hour field is replaced with a number derived from the resource's name, which
                       staggers the Jobs of different resources. For example, H/15 * * * * runs every 15 minutes.
+                      Default: H * * * *.
                     maxLength: 100
                     minLength: 1
                     type: string
@@ -510,7 +512,8 @@ spec:
                     type: boolean
                   timeZone:
                     default: UTC
-                    description: 'timeZone of the schedule: an IANA name.'
+                    description: 'timeZone of the schedule: an IANA name. Default:
+                      UTC.'
                     maxLength: 64
                     minLength: 1
                     type: string
@@ -523,7 +526,7 @@ spec:
                     default: 1
                     description: |-
                       lostAcks is the number of lost acknowledgements that the window allows for, per message and
-                      transport.
+                      transport. Default: 1.
                     format: int32
                     maximum: 1000
                     minimum: 1
@@ -532,7 +535,7 @@ spec:
                     default: 24h
                     description: |-
                       maxDowntime is the longest worker outage, including the time to drain the backlog. If a
-                      message is observed to wait longer, its transport's window uses the observed wait.
+                      message is observed to wait longer, its transport's window uses the observed wait. Default: 24h.
                     maxLength: 40
                     type: string
                     x-kubernetes-validations:
@@ -545,7 +548,7 @@ spec:
                     default: 60s
                     description: |-
                       maxHandlerTime is the longest time from receiving a message to finishing its handling. It
-                      includes any stall before the worker checks the inbox.
+                      includes any stall before the worker checks the inbox. Default: 60s.
                     maxLength: 40
                     type: string
                     x-kubernetes-validations:
@@ -556,8 +559,8 @@ spec:
                         ? duration(self) >= duration(''0s'') : false)'
                   maxWorkerHang:
                     default: 2h
-                    description: maxWorkerHang is the longest time until a hung or
-                      disconnected worker is killed.
+                    description: 'maxWorkerHang is the longest time until a hung or
+                      disconnected worker is killed. Default: 2h.'
                     maxLength: 40
                     type: string
                     x-kubernetes-validations:
@@ -568,15 +571,14 @@ spec:
                         ? duration(self) >= duration(''0s'') : false)'
                 type: object
               retention:
-                default: {}
-                description: retention configures how long records are kept.
+                description: retention configures how long records are kept. Its applicationPeriod
+                  is required.
                 properties:
                   applicationPeriod:
-                    default: 168h
                     description: |-
-                      applicationPeriod is the age at which the application itself deletes records: Symfony's
-                      inbox.retention, or Never, which requires a period. The shorter of period and applicationPeriod
-                      protects a record.
+                      applicationPeriod is required. It must equal Symfony's inbox.retention, the age at which the
+                      application itself deletes records, which is 7d unless it was changed. If the application deletes
+                      no records, set Never and a period. The shorter of period and applicationPeriod protects a record.
                     maxLength: 40
                     type: string
                     x-kubernetes-validations:
@@ -586,8 +588,8 @@ spec:
                         ? duration(self) >= duration(''0s'') : self == ''Never'')'
                   marginPercent:
                     default: 10
-                    description: marginPercent is added to the required window before
-                      the period is compared with it.
+                    description: 'marginPercent is added to the required window before
+                      the period is compared with it. Default: 10.'
                     format: int32
                     maximum: 1000
                     minimum: 0
@@ -626,11 +628,11 @@ spec:
                     default: Apply
                     description: |-
                       policy is Apply (the operator applies its additive plan), Plan (it waits for
-                      approvedPlan) or Verify (the application's migrations own the table).
+                      approvedPlan) or Verify (the application's migrations own the table). Default: Apply.
                     enum:
                     - Apply
                     - Plan
-                    - Observe
+                    - Verify
                     type: string
                 type: object
               suspend:
@@ -645,8 +647,9 @@ spec:
                 properties:
                   name:
                     default: messenger_inbox
-                    description: name of the table, without its schema. To select
-                      a schema, set spec.database.schema.
+                    description: |-
+                      name of the table, without its schema. To select a schema, set spec.database.schema.
+                      Default: messenger_inbox.
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -707,8 +710,8 @@ spec:
                       type: string
                     inbox:
                       default: true
-                      description: inbox declares whether the application records
-                        this transport's handled messages.
+                      description: 'inbox declares whether the application records
+                        this transport''s handled messages. Default: true.'
                       type: boolean
                     name:
                       description: name of the transport, as in the application's
@@ -1123,6 +1126,11 @@ spec:
             - transports
             type: object
             x-kubernetes-validations:
+            - fieldPath: .retention.applicationPeriod
+              message: set it to Symfony's inbox.retention, which is 7d unless it
+                was changed
+              reason: FieldValueRequired
+              rule: has(self.retention) && has(self.retention.applicationPeriod)
             - message: outbox must name another transport in spec.transports
               messageExpression: 'self.transports.map(t, has(t.outbox) && (t.outbox
                 == t.name || !self.transports.exists(o, o.name == t.outbox)), ''transport

@@ -8,6 +8,8 @@ spec:
     secretRef: {name: orders-app}
     caSecretRef: {name: orders-ca}
     sslMode: verify-full
+  retention:
+    applicationPeriod: 365d # must equal Symfony's inbox.retention
   transports:
   - {name: async, type: doctrine, failureTransport: failed}
   - {name: failed, type: doctrine, inbox: false}

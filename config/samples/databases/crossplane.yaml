@@ -10,6 +10,8 @@ spec:
     name: app
     caSecretRef: {name: rds-ca}
     sslMode: verify-full
+  retention:
+    applicationPeriod: 365d # must equal Symfony's inbox.retention
   transports:
   - {name: async, type: doctrine, failureTransport: failed}
   - {name: failed, type: doctrine, inbox: false}

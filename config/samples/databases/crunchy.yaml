@@ -8,6 +8,8 @@ spec:
     secretRef: {name: orders-pguser-app}
     caSecretRef: {name: orders-cluster-cert}
     sslMode: verify-full
+  retention:
+    applicationPeriod: 365d # must equal Symfony's inbox.retention
   transports:
   - {name: async, type: doctrine, failureTransport: failed}
   - {name: failed, type: doctrine, inbox: false}

@@ -9,6 +9,8 @@ spec:
     host: acid-orders
     name: app
     sslMode: require
+  retention:
+    applicationPeriod: 365d # must equal Symfony's inbox.retention
   transports:
   - {name: async, type: doctrine, failureTransport: failed}
   - {name: failed, type: doctrine, inbox: false}

@@ -112,7 +112,7 @@ func TestList_OmitsDeclaredGaps(t *testing.T) {
 	}
 	must.Contain(t, list(), "warning (UncoveredRecords)")
 
-	inbox.Spec.Transports = []v1alpha1.Transport{{Name: "mail", Inbox: false}}
+	inbox.Spec.Transports = []v1alpha1.Transport{{Name: "mail", Inbox: new(false)}}
 	must.Contain(t, list(), "warning (ProbeFailed)")
 
 	meta.RemoveStatusCondition(&inbox.Status.Conditions, v1alpha1.ConditionTransportsObserved)

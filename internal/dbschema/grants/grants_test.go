@@ -7,15 +7,16 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/manifest"
+	"github.com/messaginginbox/operator/test/support/manifests"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
 // inbox reads a resource as the API server would, with its defaults.
 func inbox(t *testing.T, spec string) *v1alpha1.MessagingInbox {
 	t.Helper()
-	inboxes := must.Get(manifest.Parse("inbox.yaml",
-		[]byte("apiVersion: messaginginbox.dev/v1alpha1\nkind: MessagingInbox\nmetadata: {name: orders}\nspec:\n  "+spec))).Or(t)
-	return inboxes[0]
+	document := manifests.WithDefaultRetention(
+		"apiVersion: messaginginbox.dev/v1alpha1\nkind: MessagingInbox\nmetadata: {name: orders}\nspec:\n  " + spec)
+	return must.Get(manifest.Parse("inbox.yaml", []byte(document))).Or(t)[0]
 }
 
 const (

@@ -10,13 +10,15 @@ import (
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/manifest"
 	"github.com/messaginginbox/operator/internal/policy"
+	"github.com/messaginginbox/operator/test/support/manifests"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
 func parse(t *testing.T, spec string) *v1alpha1.MessagingInbox {
 	t.Helper()
-	return must.Get(manifest.Parse("test", []byte(`{apiVersion: messaginginbox.dev/v1alpha1, kind: MessagingInbox,
-		metadata: {name: orders}, spec: {database: {secretRef: {name: d}}, `+spec+"}}"))).Or(t)[0]
+	document := manifests.WithDefaultRetention(`{apiVersion: messaginginbox.dev/v1alpha1, kind: MessagingInbox,
+		metadata: {name: orders}, spec: {database: {secretRef: {name: d}}, ` + spec + "}}")
+	return must.Get(manifest.Parse("test", []byte(document))).Or(t)[0]
 }
 
 func TestArgs_RoundTripWithoutDollarSigns(t *testing.T) {

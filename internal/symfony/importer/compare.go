@@ -91,7 +91,7 @@ func isPlainSync(config *messenger.Configuration, t *messenger.Transport) bool {
 // InboxOf returns a transport of the inbox that the spec describes.
 func InboxOf(config *messenger.Configuration, spec *v1alpha1.MessagingInboxSpec) *messenger.Transport {
 	for _, declared := range spec.Transports {
-		if t := config.Transport(string(declared.Name)); declared.Inbox && t != nil && t.HasInbox {
+		if t := config.Transport(string(declared.Name)); declared.HasInbox() && t != nil && t.HasInbox {
 			return t
 		}
 	}

@@ -324,7 +324,7 @@ const periodConditions = "# Before you set period, declare every failure queue, 
 // offerPeriod offers a period that is shorter than the default. It is only a comment, because deleting
 // records that Symfony would keep must be the user's decision.
 func (r *Result) offerPeriod() {
-	required, bounded := policy.Requirement(r.Spec).Recommended(int64(r.Spec.Retention.MarginPercent), 0)
+	required, bounded := policy.Requirement(r.Spec).Recommended(r.Spec.Retention.GetMarginPercent(), 0)
 	// r.Spec lacks the fields that the user has to fill in, so its window may be too short.
 	hasPlaceholder := slices.ContainsFunc(r.transports, func(s *section) bool { return s.required != "" })
 	if !bounded || hasPlaceholder || r.Unsupported != nil {

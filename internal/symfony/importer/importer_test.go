@@ -215,7 +215,7 @@ func TestImport_SelectsInbox(t *testing.T) {
 	must.Get(Import(config, Options{})).Fails(t, "--transport")
 	result, text := render(t, config, Options{Transport: "b", Secret: "env"})
 	must.Contain(t, text, "key: LEDGER_URL", "schema: books", "name: inbox", "applicationPeriod: 72h")
-	must.EqualList(t, []bool{result.Spec.Transports[0].Inbox, result.Spec.Transports[1].Inbox}, []bool{false, true})
+	must.EqualList(t, []bool{result.Spec.Transports[0].HasInbox(), result.Spec.Transports[1].HasInbox()}, []bool{false, true})
 	resources := must.Get(manifest.Parse("m", []byte(text))).Or(t)
 	must.EqualList(t, must.Get(Compare(config, resources[0])).Or(t), nil)
 }
@@ -296,7 +296,8 @@ func TestCompare_ReportsUnsafeDifferences(t *testing.T) {
 		resources := must.Get(manifest.Parse("m", []byte(`apiVersion: messaginginbox.dev/v1alpha1
 kind: MessagingInbox
 metadata: {name: shop, annotations: {messaginginbox.dev/keep: 'other, a/redelivery.retryStrategy.jitter'}}
-spec: {database: {secretRef: {name: db}}, transports: [{name: a, `+test.declared+`}]}`))).Or(t)
+spec: {database: {secretRef: {name: db}}, retention: {applicationPeriod: 7d},
+  transports: [{name: a, `+test.declared+`}]}`))).Or(t)
 		var paths []string
 		for _, difference := range must.Get(Compare(load(t, "a: {inbox: true, "+test.configured+"}"), resources[0])).Or(t) {
 			paths = append(paths, difference.Path())
@@ -310,7 +311,8 @@ func TestCompare_AcceptsOmittedSyncTransportOnlyIfUnconnected(t *testing.T) {
 	resource := must.Get(manifest.Parse("m", []byte(`apiVersion: messaginginbox.dev/v1alpha1
 kind: MessagingInbox
 metadata: {name: shop}
-spec: {database: {secretRef: {name: db}}, transports: [{name: a, type: doctrine}]}`))).Or(t)[0]
+spec: {database: {secretRef: {name: db}}, retention: {applicationPeriod: 7d},
+  transports: [{name: a, type: doctrine}]}`))).Or(t)[0]
 	for transports, differs := range map[string]bool{
 		"s: 'sync://'": false,
 		"s: {dsn: 'sync://', failure_transport: a}":                        false, // unused without the option

@@ -37,7 +37,7 @@ var retentionTooShort = &Rule{
 			requirement := policy.Requirement(spec.MessagingInboxSpec)
 			for _, t := range s.covered {
 				if t.Inbox == spec.inbox {
-					checkRetention(t, requirement, int64(spec.Retention.MarginPercent), report)
+					checkRetention(t, requirement, spec.Retention.GetMarginPercent(), report)
 				}
 			}
 		}

@@ -142,8 +142,11 @@ var redeliverTimeoutTooShort = &Rule{
 func (s *subject) handlerTime(t *messenger.Transport) time.Duration {
 	var longest time.Duration
 	for _, spec := range s.specs {
-		declared := cmp.Or(spec.redeliveryOf(t).MaxHandlerTime, &spec.Redelivery.MaxHandlerTime)
-		longest = max(longest, declared.Duration.Duration)
+		declared := spec.Redelivery.GetMaxHandlerTime()
+		if own := spec.redeliveryOf(t).MaxHandlerTime; own != nil {
+			declared = own.Duration.Duration
+		}
+		longest = max(longest, declared)
 	}
 	return cmp.Or(longest, redelivery.DefaultMaxHandlerTime)
 }
