@@ -98,6 +98,9 @@ func (r Resolver) settings(values map[string]string, key string) (postgres.Setti
 	case settings["dbname"] == "" && urlOf(values, key) == "":
 		// PostgreSQL's default, the user name, would put the table in a database such as postgres.
 		return nil, invalid("no database is given: set spec.database.name")
+	case r.contradictsName(settings["dbname"]):
+		return nil, invalid("its database differs from spec.database.name %q: "+
+			"reference a Secret for that database, or remove the field", r.Spec.Name)
 	case settings["host"] != "":
 		// The spec never overrides the Secret's host. Otherwise, a user who may edit the resource but
 		// not read the Secret could have the password sent to their own server.
@@ -109,6 +112,16 @@ func (r Resolver) settings(values map[string]string, key string) (postgres.Setti
 		settings["require_auth"] = cmp.Or(settings["require_auth"], "!password")
 		return settings, settings.SetHosts(r.Spec.Host)
 	}
+}
+
+// contradictsName reports whether a Secret's database contradicts spec.database.name. It does not if the
+// spec references several database Secrets or keys, because the field may be meant for another of them.
+func (r Resolver) contradictsName(database string) bool {
+	differs := r.Spec.Name != "" && string(r.Spec.Name) != database
+	hasOtherSecret := slices.ContainsFunc(rolesOf(&r.Spec), func(role *v1alpha1.SecretKeyReference) bool {
+		return role != nil && *role != r.Spec.SecretRef
+	})
+	return differs && !hasOtherSecret
 }
 
 func urlOf(values map[string]string, key string) string {

@@ -33,7 +33,7 @@ func (s secrets) resolver(spec v1alpha1.DatabaseSpec) Resolver {
 func TestDatabase_ReadsSecretLayouts(t *testing.T) {
 	type data = map[string]string
 	const url = "postgresql://u:hunter2@h/d"
-	literals := v1alpha1.DatabaseSpec{Host: "literal:6432", Name: "app"}
+	literals := v1alpha1.DatabaseSpec{Host: "literal:6432", Name: "d"}
 	withKey := v1alpha1.DatabaseSpec{SecretRef: reference{Key: "dsn"}}
 	withCA := v1alpha1.DatabaseSpec{CASecretRef: &reference{Name: "db"}}
 	for name, test := range map[string]struct {
@@ -43,9 +43,9 @@ func TestDatabase_ReadsSecretLayouts(t *testing.T) {
 	}{
 		"URL overrides keys and spec": {literals, data{"DATABASE_URL": url, "host": "x", "user": "x"}, "h:5432/d as u"},
 		"keys override spec":          {literals, data{"host": "h", "database": "d", "user": "u\n"}, "h:5432/d as u"},
-		"spec fills in":               {literals, data{"username": "u"}, "literal:6432/app as u"},
-		"port key":                    {literals, data{"endpoint": "h", "port": "1", "user": "u"}, "h:1/app as u"},
-		"IPv6 host":                   {literals, data{"host": "fd00::1", "user": "u"}, "[fd00::1]:5432/app as u"},
+		"spec fills in":               {literals, data{"username": "u"}, "literal:6432/d as u"},
+		"port key":                    {literals, data{"endpoint": "h", "port": "1", "user": "u"}, "h:1/d as u"},
+		"IPv6 host":                   {literals, data{"host": "fd00::1", "user": "u"}, "[fd00::1]:5432/d as u"},
 		"explicit key":                {withKey, data{"dsn": url, "url": "x"}, "h:5432/d as u"},
 		"missing explicit key":        {withKey, data{"url": url}, `Secret db: the key "dsn" has no value`},
 		"no known key":                {literals, data{"dsn": url}, "name its key in the spec"},
@@ -61,6 +61,30 @@ func TestDatabase_ReadsSecretLayouts(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := fmt.Sprint(secrets{"db": test.data}.resolver(test.spec).Database(nil))
+			must.Contain(t, got, test.want)
+			must.Equal(t, strings.Contains(got, "hunter2"), false, got)
+		})
+	}
+}
+
+func TestDatabase_RefusesContradictingName(t *testing.T) {
+	type spec = v1alpha1.DatabaseSpec
+	const refused, accepted = `its database differs from spec.database.name "app"`, "h:5432/shop as u"
+	data := secrets{"db": {"url": "postgresql://u:hunter2@h/shop"}, "keys": {"host": "h", "dbname": "shop", "user": "u"}}
+	for name, test := range map[string]struct {
+		spec spec
+		want string
+	}{
+		"same name":         {spec{Name: "shop"}, accepted},
+		"URL":               {spec{Name: "app"}, "Secret db: " + refused},
+		"separate keys":     {spec{Name: "app", SecretRef: reference{Name: "keys"}}, "Secret keys: " + refused},
+		"same Secret twice": {spec{Name: "app", PruningSecretRef: &reference{Name: "db"}}, refused},
+		"another key":       {spec{Name: "app", PruningSecretRef: &reference{Name: "db", Key: "pruner"}}, accepted},
+		"migration Secret":  {spec{Name: "app", MigrationSecretRef: &reference{Name: "owner"}}, accepted},
+		"handler Secret":    {spec{Name: "app", HandlerSecretRefs: []reference{{Name: "worker"}}}, accepted},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got := fmt.Sprint(data.resolver(test.spec).Database(nil))
 			must.Contain(t, got, test.want)
 			must.Equal(t, strings.Contains(got, "hunter2"), false, got)
 		})

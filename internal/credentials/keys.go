@@ -82,13 +82,18 @@ func (r Resolver) Keys(roles []*v1alpha1.SecretKeyReference, queues []Queue) map
 
 // SecretNames returns the sorted names of all Secrets that a resource references.
 func SecretNames(spec *v1alpha1.MessagingInboxSpec) []string {
-	roles := []*v1alpha1.SecretKeyReference{nil, spec.Database.MigrationSecretRef, spec.Database.PruningSecretRef}
-	for i := range spec.Database.HandlerSecretRefs {
-		roles = append(roles, &spec.Database.HandlerSecretRefs[i])
-	}
 	var queues []Queue
 	for i := range spec.Transports {
 		queues = append(queues, QueueOf(&spec.Transports[i]))
 	}
-	return slices.Sorted(maps.Keys(Resolver{Spec: spec.Database}.Keys(roles, queues)))
+	return slices.Sorted(maps.Keys(Resolver{Spec: spec.Database}.Keys(rolesOf(&spec.Database), queues)))
+}
+
+// rolesOf returns the Secret references of all database roles. A nil entry stands for spec.SecretRef.
+func rolesOf(spec *v1alpha1.DatabaseSpec) []*v1alpha1.SecretKeyReference {
+	roles := []*v1alpha1.SecretKeyReference{nil, spec.MigrationSecretRef, spec.PruningSecretRef}
+	for i := range spec.HandlerSecretRefs {
+		roles = append(roles, &spec.HandlerSecretRefs[i])
+	}
+	return roles
 }
