@@ -79,7 +79,8 @@ func TestPruneAfter_IsLongestAgeWithOrWithoutPeriod(t *testing.T) {
 const year, yearPruned = "retention: {applicationPeriod: 365d}", "retention: {applicationPeriod: 365d, period: 30d}"
 
 func TestRetentionSafe_SaysHowLongDefaultPeriodKeepsRecords(t *testing.T) {
-	const note = "Records are kept for 8754h (364d 18h). To make the table smaller, set spec.retention.period."
+	const note = "Records are kept for 8754h (364d 18h). To make the table smaller, set spec.retention.period " +
+		"once every failure queue is declared and inbox lint -f runs in every deployment."
 	w := newWorld(t, ordinary+year).step()
 	w.mustBe(v1alpha1.ConditionRetentionSafe, metav1.ConditionTrue, v1alpha1.ReasonSucceeded, note)
 	must.EqualList(t, w.warnings(), nil)
@@ -92,6 +93,21 @@ func TestRetentionSafe_SaysHowLongDefaultPeriodKeepsRecords(t *testing.T) {
 	} {
 		message := conditionOf(newWorld(t, spec).step().Decision, v1alpha1.ConditionRetentionSafe).Message
 		must.Equal(t, strings.Contains(message, "Records are kept"), false, name, message)
+	}
+}
+
+func TestRetentionSafe_SaysThatSymfonyDeletesBeforeLongerPeriod(t *testing.T) {
+	const note = "Symfony deletes records after 168h (7d) on at least one transport. To keep them for the period of 720h (30d), " +
+		"raise its inbox.retention to 2592000 seconds or more, then spec.retention.applicationPeriod."
+	for _, standalone := range []bool{false, true} {
+		for application, isShorter := range map[string]bool{"7d": true, "30d": false, "365d": false, "Never": false} {
+			w := newWorld(t, ordinary+"retention: {period: 30d, applicationPeriod: "+application+"}")
+			w.facts.Standalone = standalone
+			safe := conditionOf(w.step().Decision, v1alpha1.ConditionRetentionSafe)
+			must.Equal(t, safe.Status, metav1.ConditionTrue, safe.Message)
+			must.Equal(t, strings.Contains(safe.Message, "at least one transport"), isShorter, safe.Message)
+			must.Equal(t, strings.HasSuffix(safe.Message, note), isShorter, safe.Message)
+		}
 	}
 }
 

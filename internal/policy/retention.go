@@ -80,18 +80,25 @@ func (e *evaluation) longDefaultNote() string {
 	if !isLongDefault || !periodDecides {
 		return ""
 	}
-	return fmt.Sprintf("Records are kept for %s. To make the table smaller, set spec.retention.period.",
+	return fmt.Sprintf("Records are kept for %s. To make the table smaller, set spec.retention.period "+
+		"once every failure queue is declared and inbox lint -f runs in every deployment.",
 		display.WithDays(e.PruneAfter()))
 }
 
-// symfonyFirstNote says, in the CLI, that records can reach applicationPeriod before a run deletes them.
-// That is safe, but leaves the deletion to a handler's transaction.
+// symfonyFirstNote says that records can reach applicationPeriod before a run deletes them. That is safe,
+// but leaves the deletion to a handler's transaction. The operator says so only if the period is longer
+// than applicationPeriod, because the status then shows an age that some records never reach.
 func (e *evaluation) symfonyFirstNote() string {
+	application := e.Spec.Retention.ApplicationPeriod.Duration()
+	if period := Period(&e.Spec); period > application {
+		return fmt.Sprintf("Symfony deletes records after %s on at least one transport. To keep them for the period of %s, "+
+			"raise its inbox.retention to %d seconds or more, then spec.retention.applicationPeriod.",
+			display.WithDays(application), display.WithDays(period), period/time.Second)
+	}
 	if !e.facts.Standalone {
 		return ""
 	}
 	const note = "Symfony deletes records first, inside a handler. "
-	application := e.Spec.Retention.ApplicationPeriod.Duration()
 	age := e.PruneAfter()
 	switch {
 	case age <= application-Schedule(e.MessagingInbox).LongestInterval():
