@@ -7,17 +7,14 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"math"
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/credentials"
 	"github.com/messaginginbox/operator/internal/manifest"
 	"github.com/messaginginbox/operator/internal/policy"
-	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/internal/symfony/messenger"
 )
@@ -52,8 +49,8 @@ type Result struct {
 	notes      []string
 	// advice is the comment above spec.
 	advice string
-	// periodOffer is the comment below applicationPeriod, if any.
-	periodOffer string
+	// periodComment is the comment at the end of spec.retention, if any.
+	periodComment string
 }
 
 // section holds the fields of the spec or of one transport.
@@ -133,7 +130,8 @@ func Import(config *messenger.Configuration, options Options) (*Result, error) {
 	}
 	r := &Result{config: config, options: options, inbox: inbox}
 	r.importDatabase()
-	r.importInbox()
+	r.importTable()
+	r.importRetention()
 	r.importSchemaPolicy()
 	for _, t := range config.Transports {
 		r.transports = append(r.transports, r.importTransport(t))
@@ -230,51 +228,23 @@ var tableName = regexp.MustCompile(`^(?:([a-z_][a-z0-9_$]*)\.)?([a-z_][a-z0-9_$]
 
 const notTableName = "is not a plain table name. Write the manifest manually."
 
-// importInbox imports the table's name and the shortest inbox.retention.
-func (r *Result) importInbox() {
-	var periods []time.Duration
-	name := tableName.FindStringSubmatch(r.inbox.Table)
-	for _, t := range r.config.Transports {
-		if !r.covers(t) {
-			continue
-		}
-		if name == nil {
-			r.reject(t.Get("inbox", "table_name"), notTableName)
-			return
-		}
-		periods = append(periods, r.retention(t))
+// importTable imports the table's schema and name.
+func (r *Result) importTable() {
+	first := slices.IndexFunc(r.config.Transports, r.covers)
+	if first < 0 {
+		r.note("No transport has inbox: true, so the manifest protects nothing yet. Import again once the inbox is on.")
+		return
 	}
-	if len(periods) == 0 {
-		r.note("No transport has inbox: true, so the manifest protects nothing yet.")
+	name := tableName.FindStringSubmatch(r.inbox.Table)
+	if name == nil {
+		r.reject(r.config.Transports[first].Get("inbox", "table_name"), notTableName)
 		return
 	}
 	if name[1] != "" {
 		r.shared.set("database.schema", name[1], "", equal)
 	}
 	r.shared.set("table.name", name[2], messenger.DefaultInboxTable, equal)
-	r.shared.set("retention.applicationPeriod", slices.Min(periods), redelivery.DefaultInboxRetention, equal)
-	if slices.Min(periods) <= redelivery.DefaultInboxRetention && r.Unsupported == nil {
-		r.advice = retentionAdvice
-	}
 }
-
-// retention returns the inbox.retention of a transport.
-func (r *Result) retention(t *messenger.Transport) time.Duration {
-	value := t.Get("inbox", "retention")
-	if !value.IsSet() {
-		return redelivery.DefaultInboxRetention
-	}
-	retention, ok := value.Duration(time.Second)
-	if !ok {
-		r.reject(value, "must be a number of seconds, such as 31536000 for a year.")
-	}
-	return retention
-}
-
-const retentionAdvice = `We recommend that Symfony keeps records for a year, which leaves more time to fix an outage of renewal:
-  1. In messenger.yaml, set "inbox: {retention: 31536000}" on each transport with an inbox, and deploy it.
-  2. Then set "retention: {applicationPeriod: 365d}" in the spec below.
-The table then holds a year of records, unless you also set a shorter spec.retention.period.`
 
 // importSchemaPolicy leaves the table to Doctrine migrations. If the operator created it first, the
 // application's next migration would fail on its CREATE TABLE.
@@ -315,30 +285,6 @@ func (r *Result) importDiscards() {
 		return
 	}
 }
-
-// minOfferedPeriod keeps the table small, and still leaves weeks to notice a wrong manifest.
-const minOfferedPeriod = 30 * 24 * time.Hour
-
-const periodConditions = "# Before you set period, declare every failure queue, and run inbox lint -f in every deployment."
-
-// offerPeriod offers a period that is shorter than the default. It is only a comment, because deleting
-// records that Symfony would keep must be the user's decision.
-func (r *Result) offerPeriod() {
-	required, bounded := policy.Requirement(r.Spec).Recommended(r.Spec.Retention.GetMarginPercent(), 0)
-	// r.Spec lacks the fields that the user has to fill in, so its window may be too short.
-	hasPlaceholder := slices.ContainsFunc(r.transports, func(s *section) bool { return s.required != "" })
-	if !bounded || hasPlaceholder || r.Unsupported != nil {
-		return
-	}
-	days := daysRoundedUp(max(minOfferedPeriod, required))
-	if days >= daysRoundedUp(policy.Period(r.Spec)) {
-		return
-	}
-	// No space follows the #, so that removing this one character leaves the right indentation.
-	r.periodOffer = fmt.Sprintf("#period: %dd\n%s", days, periodConditions)
-}
-
-func daysRoundedUp(d time.Duration) int { return int(math.Ceil(d.Hours() / 24)) }
 
 func (r *Result) noteAssumptions() {
 	for _, name := range policy.UnusedFailureTransports(r.Spec) {

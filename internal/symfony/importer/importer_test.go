@@ -170,6 +170,37 @@ func TestImport_OffersPeriodOnlyAsComment(t *testing.T) {
 	}
 }
 
+func TestImport_AlwaysWritesApplicationPeriod(t *testing.T) {
+	for inbox, want := range map[string]string{"true": "168h", "false": "168h", "{retention: 31536000}": "8760h"} {
+		_, text := render(t, load(t, "a: {dsn: 'amqp://h', inbox: "+inbox+"}"), Options{})
+		must.Contain(t, text, "\n    applicationPeriod: "+want+"\n")
+	}
+}
+
+func TestImport_PrunesAtLongestRetention(t *testing.T) {
+	const year = "{retention: 31536000}"
+	for _, test := range []struct{ mail, failed, shorter, applicationPeriod string }{
+		{"true", "false", "mail", "168h"},
+		{"{retention: 7776000}", "false", "mail", "2160h"},
+		{year, "true", "failed", "168h"},
+		{"{retention: 7776000}", "true", "mail failed", "168h"},
+	} {
+		config := load(t, "async: {dsn: 'amqp://h', failure_transport: failed, inbox: "+year+"}, "+
+			"mail: {dsn: 'amqp://h/%2f/mail', failure_transport: failed, inbox: "+test.mail+"}, "+
+			"failed: {dsn: 'doctrine://default', inbox: "+test.failed+"}")
+		result, text := render(t, config, Options{})
+		must.Contain(t, text, "\n    applicationPeriod: "+test.applicationPeriod+"\n    period: 8760h\n")
+		for _, unwanted := range []string{"#period", "suspend", "recommend"} {
+			must.Equal(t, strings.Contains(text, unwanted), false, text)
+		}
+		for _, name := range []string{"mail", "async", "failed"} {
+			isNamed := strings.Contains(result.Messages(), name+`" keeps records for only`)
+			must.Equal(t, isNamed, strings.Contains(test.shorter, name), result.Messages())
+		}
+		must.Contain(t, result.Messages(), `Give it the same retention as "async": 31536000 seconds`)
+	}
+}
+
 func TestImport_RequiresReplayWindow(t *testing.T) {
 	_, text := render(t, load(t, "a: {dsn: 'redis://h', inbox: true, options: {delete_after_ack: false}}"), Options{})
 	must.Get(manifest.Parse("m", []byte(text))).Fails(t, "replayWindow")

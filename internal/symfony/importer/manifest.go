@@ -29,8 +29,8 @@ func (r *Result) Manifest() ([]byte, error) {
 	spec := section{fields: r.shared.fields}
 	err = errors.Join(err, spec.encode(nodeAt(root, "spec")))
 	lastKey(root).HeadComment = r.advice
-	if r.periodOffer != "" {
-		lastKey(nodeAt(root, "spec.retention")).FootComment = r.periodOffer
+	if r.periodComment != "" {
+		lastKey(nodeAt(root, "spec.retention")).FootComment = r.periodComment
 	}
 	list := nodeAt(root, "spec.transports")
 	lastKey(nodeAt(root, "spec")).HeadComment = codeComment(r.config.Code)

@@ -45,7 +45,8 @@ type reporter func(at messenger.Position, format string, args ...any)
 // Rules returns all rules in the order in which they are reported.
 func Rules() []*Rule {
 	return []*Rule{
-		databaseNotPostgreSQL, fileNotRead, valueInvalid, manifestNotCompared, valueUnknown, manifestDiffers,
+		databaseNotPostgreSQL, fileNotRead, valueInvalid, manifestNotCompared, valueUnknown,
+		retentionsDiffer, manifestDiffers, periodExceedsRetention,
 		inboxAbsent, identityStampsOff, transactionMissing, transactionNotFound, otherBusWithoutTransaction,
 		inboxMiddlewareMisplaced, inboxOnAnotherConnection, workInTwoDatabases, connectionUnknown,
 		batchHandler, dispatchAfterCurrentBus, codeNotSearched,

@@ -1,6 +1,7 @@
 package lint
 
 import (
+	"encoding/json"
 	"regexp"
 	"strings"
 	"testing"
@@ -155,6 +156,50 @@ func imported(t *testing.T, config *messenger.Configuration, name string) *v1alp
 	resource := &v1alpha1.MessagingInbox{Spec: *must.Get(importer.Import(config, importer.Options{})).Or(t).Spec}
 	resource.Name = name
 	return resource
+}
+
+const year = "inbox: {retention: 31536000}"
+
+func TestRun_RequiresPeriodIfRetentionsDiffer(t *testing.T) {
+	for name, added := range map[string]string{
+		"mail":   "mail: {dsn: 'amqp://h/%2f/mail', inbox: true}",
+		"failed": "failed: {inbox: true}",
+	} {
+		config := load(t, orders(year), transports(added))
+		run := func(resource *v1alpha1.MessagingInbox) Report {
+			return must.Get(Run(config, []*v1alpha1.MessagingInbox{resource}, nil)).Or(t)
+		}
+		stale := imported(t, load(t, orders(year)), "shop")
+		must.Equal(t, ids(run(stale)), "inbox-retentions-differ manifest-differs", name)
+
+		resource := imported(t, config, "shop")
+		must.Equal(t, ids(run(resource)), "", name)
+
+		resource.Spec.Retention.Period = nil
+		report := run(resource)
+		must.Equal(t, ids(report), "inbox-retentions-differ", name)
+		must.Equal(t, report.Count(Error), 1, name)
+		must.Contain(t, report.String(), name+`" keeps records for only 168h (7d). Give it the same retention as "orders"`)
+	}
+}
+
+func TestRun_WarnsOfPeriodThatNoTransportReaches(t *testing.T) {
+	const warning = "period-exceeds-retention"
+	mail := func(inbox string) string { return transports("mail: {dsn: 'amqp://h/%2f/mail', " + inbox + "}") }
+	for name, test := range map[string]struct{ override, want string }{
+		"seven days":        {"", warning},
+		"a second less":     {orders("inbox: {retention: 2591999}"), warning},
+		"as long":           {orders("inbox: {retention: 2592000}"), ""},
+		"another transport": {mail(year), ""},
+		"another table":     {mail("inbox: {retention: 31536000, table_name: other}"), warning},
+	} {
+		config := load(t, test.override)
+		spec := must.Get(importer.Import(config, importer.Options{Transport: "orders"})).Or(t).Spec
+		must.Succeed(t, json.Unmarshal([]byte(`{"period": "30d"}`), &spec.Retention))
+		report := must.Get(Run(config, []*v1alpha1.MessagingInbox{{Spec: *spec}}, []string{failureQueueNotRenewed.ID})).Or(t)
+		must.Equal(t, ids(report), test.want, name)
+		must.Equal(t, report.Count(Error), 0, name)
+	}
 }
 
 func TestRun_FailsIfManifestCannotBeCompared(t *testing.T) {

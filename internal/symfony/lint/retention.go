@@ -7,6 +7,7 @@ import (
 	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/internal/symfony/importer"
 	"github.com/messaginginbox/operator/internal/symfony/messenger"
 )
 
@@ -48,19 +49,17 @@ var retentionTooShort = &Rule{
 // of the table and not only t, because the operator compares it with the shortest retention among
 // them. If the requirement is unbounded, no value is recommended.
 func checkRetention(t *messenger.Transport, requirement redelivery.Requirement, margin int64, report reporter) {
-	value := t.Get("inbox", "retention")
-	retention, known := value.Duration(time.Second)
-	if !value.IsSet() {
-		retention = redelivery.DefaultInboxRetention
-	} else if !known {
+	configured, known := importer.RetentionOf(t)
+	if !known {
 		return
 	}
+	retention := configured.Duration
 	switch needed, bounded := requirement.Recommended(margin, retention); {
 	case bounded && needed > retention:
-		report(value.At, "%q keeps records for %s, but needs retention: %d (%s) or more",
+		report(configured.Value.At, "%q keeps records for %s, but needs retention: %d (%s) or more",
 			t.Name, display.Duration(retention), needed/time.Second, display.Duration(needed))
 	case !bounded && knownPart(requirement) > retention:
-		report(value.At, "%q keeps records for %s, which is less than even the known part of the window",
+		report(configured.Value.At, "%q keeps records for %s, which is less than even the known part of the window",
 			t.Name, display.Duration(retention))
 	}
 }
@@ -78,6 +77,46 @@ func knownPart(requirement redelivery.Requirement) time.Duration {
 		}
 	}
 	return longest
+}
+
+// retentionsDiffer is reported before manifestDiffers, which would suggest lowering applicationPeriod.
+var retentionsDiffer = &Rule{
+	ID:       "inbox-retentions-differ",
+	Severity: Error,
+	Summary:  "The retentions differ and the manifest has no period, so every transport would be pruned at the shortest.",
+	Fix:      "Give each transport the same retention. If they must differ, set spec.retention.period to the longest.",
+	check: func(s *subject, report reporter) {
+		for _, spec := range s.specs {
+			retentions, known := importer.RetentionsOf(s.Configuration, spec.inbox)
+			if !known || spec.Retention.Period != nil {
+				continue
+			}
+			for _, shorter := range retentions.Shorter {
+				report(shorter.Value.At, "%s", retentions.Advice(shorter))
+			}
+		}
+	},
+}
+
+var periodExceedsRetention = &Rule{
+	ID:       "period-exceeds-retention",
+	Severity: Warning,
+	Summary:  "Symfony deletes the records of every transport before they reach the manifest's period.",
+	Fix:      "Raise inbox.retention on each transport and deploy it. Then raise spec.retention.applicationPeriod.",
+	Causes:   []*Rule{manifestDiffers},
+	check: func(s *subject, report reporter) {
+		for _, spec := range s.specs {
+			retentions, known := importer.RetentionsOf(s.Configuration, spec.inbox)
+			if !known || spec.Retention.Period == nil {
+				continue
+			}
+			longest := retentions.Longest
+			if period := policy.Period(spec.MessagingInboxSpec); period > longest.Duration {
+				report(longest.Value.At, "%q keeps records for %s, but spec.retention.period is %s",
+					longest.Transport, display.WithDays(longest.Duration), display.WithDays(period))
+			}
+		}
+	},
 }
 
 var failureQueueNotRenewed = &Rule{
