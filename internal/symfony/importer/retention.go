@@ -104,7 +104,7 @@ Then set applicationPeriod to it, and remove period.`
 
 const retentionAdvice = `We recommend that Symfony keeps records for a year, which leaves more time to fix an outage of renewal:
   1. In messenger.yaml, set "inbox: {retention: 31536000}" on each transport with an inbox, and deploy it.
-  2. Then set "retention: {applicationPeriod: 365d}" in the spec below.
+  2. Then change applicationPeriod to 365d in the spec below.
 The table then holds a year of records, unless you also set a shorter spec.retention.period.`
 
 // minOfferedPeriod keeps the table small, and still leaves weeks to notice a wrong manifest.
