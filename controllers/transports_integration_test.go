@@ -14,8 +14,6 @@ import (
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
-// Records of an undeclared transport are never pruned, and a run would report them only once they
-// expire.
 func TestCoverage_ReportsUndeclaredTransport(t *testing.T) {
 	t.Parallel()
 	s := newHarness(t, "pruning: {suspend: true}")
@@ -51,6 +49,24 @@ func TestCoverage_ReportsUndeclaredTransport(t *testing.T) {
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Transports[0].Name = "audit" })
 	s.step(t)
 	s.mustHaveCoverage(t, metav1.ConditionFalse, v1alpha1.ReasonUncoveredRecords, `"orders" are never pruned`)
+}
+
+func TestCoverage_OnlyListsIdleUndeclaredTransport(t *testing.T) {
+	t.Parallel()
+	s := newHarness(t, "pruning: {suspend: true}\n  retention: {applicationPeriod: 365d}")
+	s.step(t)
+	pgtest.ExecuteAt(t, s.target(t), `INSERT INTO messenger_inbox VALUES
+		('orders', '1', now() AT TIME ZONE 'UTC'), ('mail', '1', now() - interval '8 days')`)
+	s.advance(t, time.Minute)
+	s.mustHaveCoverage(t, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
+	must.Equal(t, s.inbox.Status.WarningReason, "")
+	if uncovered := s.inbox.Status.Table.UncoveredTransports; len(uncovered) != 1 || !uncovered[0].Idle {
+		t.Errorf("uncovered transports = %+v, want mail as idle", uncovered)
+	}
+
+	pgtest.ExecuteAt(t, s.target(t), `INSERT INTO messenger_inbox VALUES ('mail', '2', now() - interval '6 days')`)
+	s.advance(t, time.Minute)
+	must.Equal(t, s.inbox.Status.WarningReason, v1alpha1.ReasonUncoveredRecords)
 }
 
 func (s *harness) mustHaveCoverage(t *testing.T, status metav1.ConditionStatus, reason string, wantText ...string) {

@@ -24,7 +24,7 @@ type MessagingInboxStatus struct {
 	// +kubebuilder:validation:MaxItems=16
 	Warnings []Warning `json:"warnings,omitempty"`
 	// warningReason is the WARNING column of kubectl get: the reason of the first warning. Without one, it is
-	// UncoveredRecords if a transport that the spec lacks has records, or else ProbeFailed if a probe fails.
+	// UncoveredRecords if a transport that the spec lacks has recent records, or else ProbeFailed if a probe fails.
 	// +optional
 	WarningReason string `json:"warningReason,omitempty"`
 	// retention shows how long records are required and kept.
@@ -190,4 +190,8 @@ type UncoveredTransport struct {
 	// removed once the transport has a redelivery window, or when no such record has been seen for
 	// longer than the retention.
 	LastSeen metav1.Time `json:"lastSeen"`
+	// idle is true if no record of the transport was written or renewed in the last seven days. An idle
+	// transport raises no warning.
+	// +optional
+	Idle bool `json:"idle,omitempty"`
 }

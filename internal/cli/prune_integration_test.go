@@ -220,7 +220,7 @@ func TestPrune_KeepsAndNamesUndeclaredTransports(t *testing.T) {
 	t.Parallel()
 	url := newExpiredInbox(t, 30)
 	o := finish(t, command(url, pruneArgs(t, "discardsFailedMessages: true, transports: [{name: ordrs, type: amqp}]")...), nil)
-	must.Contain(t, o.stderr, "Warning:", "ordrs", "orders")
+	must.Contain(t, o.stderr, "Warning:", "ordrs", "mails")
 	must.Equal(t, recordsLeft(t, url), 40, "remaining records")
 }
 

@@ -56,8 +56,8 @@ func (e *evaluation) coverage() coverageEvidence {
 }
 
 // coverageComplete reports declared transports that the inbox does not protect, and transports that
-// have records but are not declared with an inbox. It is True only after a record of each transport
-// was found.
+// have recent records but are not declared with an inbox. It is True only after a record of each
+// transport was found.
 func coverageComplete(spec *v1alpha1.MessagingInboxSpec, seen coverageEvidence) metav1.Condition {
 	const conditionType = v1alpha1.ConditionCoverageComplete
 	uncovered := neverPruned(spec, seen.Uncovered)

@@ -142,6 +142,8 @@ type RecordFacts struct {
 type TransportSample struct {
 	// Others are names that are not among Resource.KnownTransports.
 	Others []string
+	// NewestOfOthers maps Others to the time of their newest record, renewed or not, where it is known.
+	NewestOfOthers map[string]time.Time
 	// All reports whether the query saw every name in the table.
 	All bool
 	// LastRecords maps covered transports to the time of their newest record.

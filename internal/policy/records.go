@@ -33,12 +33,12 @@ func (e *evaluation) updateTransports() {
 	if leases := e.facts.Leases.Current; leases != nil { // Otherwise transports of other resources would appear uncovered.
 		table := e.tableStatus()
 		table.UncoveredTransports = uncoveredTransports(table.UncoveredTransports, *found, e.KnownTransports(),
-			leases.Evaluate(lease.Deletion{ID: e.Lease}), cappedRetention(&e.Spec, e.State.Required), e.now)
+			leases.Evaluate(lease.Deletion{ID: e.Lease}), cappedRetention(&e.Spec, e.State.Required), e.earliest)
 	}
 }
 
-// updateUndeclared records since when a transport that the spec lacks has had records. The time is part of
-// the state, so that a restart of the manager does not postpone the alert InboxTransportUndeclared.
+// updateUndeclared records since when a transport that the spec lacks has had recent records. The time is
+// part of the state, so that a restart of the manager does not postpone the alert InboxTransportUndeclared.
 func (e *evaluation) updateUndeclared() {
 	switch {
 	case !HasUndeclaredRecords(e.MessagingInbox):
@@ -48,15 +48,15 @@ func (e *evaluation) updateUndeclared() {
 	}
 }
 
-// HasUndeclaredRecords reports whether an uncovered transport is absent from the spec. A transport with
-// inbox: false does not count, because the user has decided about it.
+// HasUndeclaredRecords reports whether an uncovered transport is absent from the spec and not idle. A
+// transport with inbox: false does not count, because the user has decided about it.
 func HasUndeclaredRecords(inbox *v1alpha1.MessagingInbox) bool {
 	table := inbox.Status.Table
 	if table == nil {
 		return false
 	}
 	return slices.ContainsFunc(table.UncoveredTransports, func(uncovered v1alpha1.UncoveredTransport) bool {
-		return !declares(&inbox.Spec, uncovered.Name)
+		return !uncovered.Idle && !declares(&inbox.Spec, uncovered.Name)
 	})
 }
 
@@ -169,6 +169,9 @@ const (
 	maxUncovered = 10
 	// lastSeenInterval is the minimum time between updates of lastSeen.
 	lastSeenInterval = 24 * time.Hour
+	// idleAfter is the age of the newest record from which a transport counts as idle. Nothing deletes the
+	// records of a removed transport, so their mere presence would warn forever.
+	idleAfter = 7 * 24 * time.Hour
 )
 
 // KnownTransports returns the resource's covered transports and the reserved names.
@@ -179,7 +182,7 @@ func (r *Resource) KnownTransports() []string {
 // uncoveredTransports updates the list of transports that have records but that no resource covers.
 // known is the result of KnownTransports, and leases are those of other resources. A sample may miss
 // records, so a name stays listed until a complete sample lacks it or it has not been seen for
-// longer than the retention.
+// longer than the retention. If there are too many names, idle transports are dropped first.
 func uncoveredTransports(
 	before []v1alpha1.UncoveredTransport, found TransportSample, known []string, leases lease.Verdict,
 	retention time.Duration, now time.Time,
@@ -197,6 +200,9 @@ func uncoveredTransports(
 		if seen && sinceSeen >= lastSeenInterval {
 			old.LastSeen = *wholeSeconds(now)
 		}
+		if seen {
+			old.Idle = found.isIdle(old.Name, now)
+		}
 		uncovered = append(uncovered, old)
 	}
 	if leases.Unreadable {
@@ -204,19 +210,42 @@ func uncoveredTransports(
 	}
 	for _, name := range found.Others {
 		isOld := slices.ContainsFunc(uncovered, func(old v1alpha1.UncoveredTransport) bool { return old.Name == name })
-		if !isOld && !hasWindow(name) && len(uncovered) < maxUncovered {
-			uncovered = append(uncovered, v1alpha1.UncoveredTransport{Name: name, LastSeen: *wholeSeconds(now)})
+		if !isOld && !hasWindow(name) {
+			uncovered = append(uncovered, v1alpha1.UncoveredTransport{Name: name, LastSeen: *wholeSeconds(now), Idle: found.isIdle(name, now)})
 		}
 	}
+	uncovered = idleLast(uncovered)[:min(len(uncovered), maxUncovered)]
 	slices.SortFunc(uncovered, func(a, b v1alpha1.UncoveredTransport) int { return cmp.Compare(a.Name, b.Name) })
 	return uncovered
 }
 
-// neverPruned describes the uncovered transports that the spec still does not cover, or returns "".
+// isIdle reports whether the newest record of one of s.Others is known to be at least idleAfter old.
+func (s TransportSample) isIdle(name string, now time.Time) bool {
+	newest, known := s.NewestOfOthers[name]
+	return known && now.Sub(newest) >= idleAfter
+}
+
+// idleLast returns the transports with the idle ones at the end, and otherwise in the same order.
+func idleLast(transports []v1alpha1.UncoveredTransport) []v1alpha1.UncoveredTransport {
+	var recent, idle []v1alpha1.UncoveredTransport
+	for _, transport := range transports {
+		if transport.Idle {
+			idle = append(idle, transport)
+		} else {
+			recent = append(recent, transport)
+		}
+	}
+	return append(recent, idle...)
+}
+
+// neverPruned describes the uncovered transports that the spec still does not cover, or returns "". It omits
+// idle transports.
 func neverPruned(spec *v1alpha1.MessagingInboxSpec, uncovered []v1alpha1.UncoveredTransport) string {
 	var undeclared, disabled []string
 	for _, transport := range uncovered {
 		switch {
+		case transport.Idle:
+			continue
 		case !declares(spec, transport.Name):
 			undeclared = append(undeclared, strconv.Quote(transport.Name))
 		case !slices.Contains(CoveredTransports(spec), transport.Name):
@@ -230,7 +259,8 @@ func neverPruned(spec *v1alpha1.MessagingInboxSpec, uncovered []v1alpha1.Uncover
 		return fmt.Sprintf("Records of %s are never pruned%s", joinNames(names), ending)
 	}
 	return joinSentences(
-		describe(undeclared, ". Declare each transport in spec.transports with inbox: true, even a removed one, until its records are pruned."),
+		describe(undeclared, ". If a transport is in use, declare it in spec.transports with inbox: true. "+
+			"For a removed one, this warning ends 7 days after its last record was written, or renewed for a waiting message."),
 		// Do not advise inbox: true. If Symfony's inbox is off, the audit would take a missing record for evidence.
 		describe(disabled, ", because inbox is false."))
 }

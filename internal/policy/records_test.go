@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
@@ -188,7 +189,7 @@ func TestCoverage_NamesUndeclaredTransports(t *testing.T) {
 	const transports = "transports: [{name: orders, type: amqp}, {name: failed, type: doctrine, inbox: false}"
 	forgotten := []v1alpha1.UncoveredTransport{{Name: "audit\n"}, {Name: "failed"}, {Name: "orders"}}
 	mustBe(t, coverageOf(declared(t, transports+"]"), forgotten), metav1.ConditionFalse, v1alpha1.ReasonUncoveredRecords,
-		`Records of "audit\n" are never pruned. Declare`, "even a removed one, until its records are pruned.",
+		`Records of "audit\n" are never pruned. If a transport is in use, declare it`, "ends 7 days after", "or renewed",
 		`Records of "failed" are never pruned, because inbox is false.`)
 	mustBe(t, coverageOf(declared(t, transports+"]"), forgotten[2:]), metav1.ConditionFalse, v1alpha1.ReasonUnprotectedTransports)
 	mustBe(t, coverageOf(declared(t, "transports: [{name: orders, type: amqp}]"), forgotten[2:]), metav1.ConditionTrue,
@@ -208,6 +209,52 @@ func TestUpdateUndeclared_KeepsFirstTimeUntilTransportIsDeclared(t *testing.T) {
 
 	w.change("transports: [{name: orders, type: amqp}, {name: failed, type: amqp}, {name: mail, type: amqp}]")
 	must.Equal(t, w.State.UndeclaredSince.IsZero(), true, "after the transport was declared")
+}
+
+func TestCoverage_ReportsUndeclaredTransportOnlyWhileRecent(t *testing.T) {
+	const week = 7 * 24 * time.Hour
+	w := newWorld(t, ordinary)
+	newest := map[string]time.Time{"mail": start}
+	w.facts.Records.Transports = &TransportSample{All: true, Others: []string{"mail"}, NewestOfOthers: newest}
+	mustReport := func(want bool, when string) {
+		t.Helper()
+		coverage := meta.FindStatusCondition(w.Status.Conditions, v1alpha1.ConditionCoverageComplete)
+		must.Equal(t, coverage.Reason == v1alpha1.ReasonUncoveredRecords, want, "the condition", when)
+		must.Equal(t, !w.State.UndeclaredSince.IsZero(), want, "the alert", when)
+		must.Equal(t, len(w.Status.Table.UncoveredTransports), 1, "listed transports", when)
+	}
+	w.advance(week - time.Second)
+	mustReport(true, "within a week")
+	w.advance(time.Second)
+	mustReport(false, "after a week")
+
+	newest["mail"] = start.Add(week)
+	w.step()
+	mustReport(true, "after another record")
+	w.advance(week)
+	mustReport(false, "after another week")
+
+	clear(newest)
+	w.step()
+	mustReport(true, "if the age is unknown")
+}
+
+func TestCoverage_RecentTransportDisplacesIdleOne(t *testing.T) {
+	found := TransportSample{All: true, Others: strings.Fields("a b c d e f g h i j"), NewestOfOthers: map[string]time.Time{}}
+	for _, name := range found.Others {
+		found.NewestOfOthers[name] = start.AddDate(0, 0, -30)
+	}
+	w := newWorld(t, ordinary)
+	w.facts.Records.Transports = &found
+	w.step()
+
+	found.Others = append(found.Others, "mail")
+	found.NewestOfOthers["mail"] = start
+	var names []string
+	for _, transport := range w.step().Status.Table.UncoveredTransports {
+		names = append(names, transport.Name)
+	}
+	must.Equal(t, strings.Join(names, " "), "a b c d e f g h i mail")
 }
 
 func TestNothingRecorded_EndsWithFirstRecord(t *testing.T) {

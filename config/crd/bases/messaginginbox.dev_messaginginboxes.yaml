@@ -1514,6 +1514,11 @@ spec:
                       description: UncoveredTransport is a transport whose records
                         are never pruned.
                       properties:
+                        idle:
+                          description: |-
+                            idle is true if no record of the transport was written or renewed in the last seven days. An idle
+                            transport raises no warning.
+                          type: boolean
                         lastSeen:
                           description: |-
                             lastSeen is when a sample last found a record with this name, accurate to a day. The entry is
@@ -1572,7 +1577,7 @@ spec:
               warningReason:
                 description: |-
                   warningReason is the WARNING column of kubectl get: the reason of the first warning. Without one, it is
-                  UncoveredRecords if a transport that the spec lacks has records, or else ProbeFailed if a probe fails.
+                  UncoveredRecords if a transport that the spec lacks has recent records, or else ProbeFailed if a probe fails.
                 type: string
               warnings:
                 description: |-

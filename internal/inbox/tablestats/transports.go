@@ -29,6 +29,9 @@ type Transports struct {
 	// Others lists up to 100 names that are not in Names.Known, sorted and truncated to 190
 	// characters.
 	Others []string
+	// NewestOfOthers maps Others to the time of their newest record, renewed or not. It omits truncated
+	// names. It is empty without Symfony's index, or if Others may be incomplete.
+	NewestOfOthers map[string]time.Time
 	// All reports whether the query saw every transport name in the table.
 	All bool
 	// LastRecords maps each covered transport to the time of its newest record. Without Symfony's
@@ -56,7 +59,7 @@ const otherNames = `(SELECT coalesce(array_agg(name ORDER BY name), '{}')
 	FROM (SELECT DISTINCT left(name::text, %d) COLLATE "C" AS name FROM found
 		WHERE name IS NOT NULL AND name::text <> ALL ($1::text[]) ORDER BY name LIMIT %d) AS others)`
 
-// ReadTransports finds unknown transport names and the newest record of each covered
+// ReadTransports finds unknown transport names, and the newest record of each unknown or covered
 // transport, without scanning the table. It uses Symfony's index or the unique key, and returns an empty
 // result if the table has neither. It needs SELECT on the table.
 func ReadTransports(
@@ -77,6 +80,9 @@ func ReadTransports(
 			return err
 		}
 		var err error
+		if found.NewestOfOthers, err = reader.newestOfOthers(ctx, tx, found); err != nil {
+			return err
+		}
 		found.LastRecords, err = reader.lastRecords(ctx, tx, names)
 		return err
 	})
@@ -126,6 +132,21 @@ func (o orderedReader) lastRecords(ctx context.Context, tx pgx.Tx, names Names) 
 		return last, o.readTimes(ctx, tx, last, fmt.Sprintf(newestOfEach, maxSteps), names.Covered)
 	}
 	return last, o.readTimes(ctx, tx, last, anyOfEach, names.Unseen)
+}
+
+// newestOrRenewed is like newestOfEach, but includes renewed records.
+const newestOrRenewed = `SELECT name::text, at FROM unnest($1::text[]) AS name, LATERAL (SELECT "handled_at" AS at FROM {table}
+	WHERE "consumer" >= name AND "consumer" <= name ORDER BY "consumer" DESC, "handled_at" DESC LIMIT 1) AS newest`
+
+// newestOfOthers returns Transports.NewestOfOthers.
+func (o orderedReader) newestOfOthers(ctx context.Context, tx pgx.Tx, found Transports) (map[string]time.Time, error) {
+	newest := map[string]time.Time{}
+	// Old times end a warning, which would hide a busy transport that the list lacks.
+	isComplete := found.All && len(found.Others) < maxNames
+	if !o.hasTransportIndex || !isComplete {
+		return newest, nil
+	}
+	return newest, o.readTimes(ctx, tx, newest, newestOrRenewed, found.Others)
 }
 
 // readTimes runs statement for the named transports and stores the resulting times in into.

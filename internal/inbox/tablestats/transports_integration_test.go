@@ -11,6 +11,7 @@ import (
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/symfony"
 )
 
 func TestReadTransports_FindsUnknownNames(t *testing.T) {
@@ -104,6 +105,33 @@ func TestReadTransports_FindsNewestRecords(t *testing.T) {
 			}
 			slices.Sort(last)
 			must.EqualList(t, last, test.want, "the newest records")
+		})
+	}
+}
+
+func TestReadTransports_FindsNewestRecordsOfUnknownNames(t *testing.T) {
+	const records = `INSERT INTO messenger_inbox VALUES
+		('mail', 'a', '2026-06-01'), ('mail', 'b', '2026-06-02'), ('orders', 'a', '2026-07-01')`
+	const unknown = "0001-01-01 00:00"
+	for name, test := range map[string]struct {
+		statements []string
+		want       string
+	}{
+		"written": {[]string{symfony.InboxIndex}, "2026-06-02 00:00"},
+		"renewed": {[]string{symfony.InboxIndex, `UPDATE messenger_inbox SET handled_at = '2026-06-20'
+			WHERE message_id IN (SELECT message_id FROM messenger_inbox WHERE message_id = 'a' FOR UPDATE)`}, "2026-06-20 00:00"},
+		"without the index": {nil, unknown},
+		"among too many names": {[]string{
+			symfony.InboxIndex, `INSERT INTO messenger_inbox SELECT 't' || n, 'a', now() FROM generate_series(1, 100) n`,
+		}, unknown},
+	} {
+		t.Run(name, func(t *testing.T) {
+			conn := pgtest.Connect(t, pgtest.Shared(t).NewDatabase(t))
+			pgtest.Execute(t, conn, symfony.InboxTable, records, "SET timezone = 'Europe/Berlin'")
+			pgtest.Execute(t, conn, test.statements...)
+			observed := must.Get(dbschema.Inspect(t.Context(), conn, contract)).Or(t)
+			found := must.Get(ReadTransports(t.Context(), conn, contract, observed, Names{Known: []string{"orders"}})).Or(t)
+			must.Equal(t, found.NewestOfOthers["mail"].UTC().Format("2006-01-02 15:04"), test.want)
 		})
 	}
 }

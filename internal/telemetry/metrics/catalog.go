@@ -46,7 +46,7 @@ var resourceMetrics = []metric[Snapshot]{
 	{"schema_inspected", func(s *Snapshot) *float64 { return boolean(s.SchemaInspected) },
 		"Whether the last schema inspection succeeded. Absent while the database is unreachable."},
 	{"undeclared_records_since_timestamp_seconds", func(s *Snapshot) *float64 { return unix(s.UndeclaredSince) },
-		"Time since which the table has had records of a transport that is in neither spec.transports nor another resource's lease."},
+		"Time since which the table has had recent records of a transport that is in neither spec.transports nor another resource's lease."},
 
 	{"retention_prune_after_seconds", func(s *Snapshot) *float64 { return seconds(s.PruneAfter) },
 		"Age at which the operator prunes: the longest of the period, the required and previous retention, a backlog and the leases."},

@@ -14,7 +14,7 @@ type Snapshot struct {
 	Required, ApplicationPeriod, PruneAfter *time.Duration
 	Renewal                                 Renewal
 	Pruning                                 Pruning
-	// UndeclaredSince is the time since which a transport that the spec lacks has had records.
+	// UndeclaredSince is the time since which a transport that the spec lacks has had recent records.
 	UndeclaredSince time.Time
 	// Conditions maps condition types to 1 (True), 0 (False) or -1 (Unknown).
 	Conditions map[string]float64
