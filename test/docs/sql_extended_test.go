@@ -25,6 +25,16 @@ func TestRenameSQL_CopiesMissingRecords(t *testing.T) {
 		"mail 3 2026-12-03, orders 1 2026-12-01, orders 2 2026-12-02, orders_v2 1 2026-12-01, orders_v2 2 2026-12-04")
 }
 
+func TestRemovedTransportSQL_DeletesOnlyItsRecords(t *testing.T) {
+	t.Parallel()
+	statement := search(t, "(?s)### UncoveredRecords.*?```sql(.*?)```", "docs/guides/runbook.md")[0].text
+	conn := pgtest.Connect(t, pgtest.Run(t, pgtest.Options{}).NewDatabase(t))
+	pgtest.Execute(t, conn, symfony.InboxTable,
+		`INSERT INTO messenger_inbox SELECT unnest('{mail,mail_v2,messaginginbox.lease,orders}'::text[]), '1', now()`, statement)
+	must.EqualList(t, pgtest.Values[string](t, conn, "SELECT consumer FROM messenger_inbox ORDER BY 1"),
+		[]string{"mail_v2", "messaginginbox.lease", "orders"})
+}
+
 func TestAdministratorGuide_RunsAsDocumented(t *testing.T) {
 	t.Parallel()
 	r := newAdministrator(t)
