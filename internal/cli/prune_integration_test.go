@@ -224,6 +224,43 @@ func TestPrune_KeepsAndNamesUndeclaredTransports(t *testing.T) {
 	must.Equal(t, recordsLeft(t, url), 40, "remaining records")
 }
 
+func TestPrune_KeepsOldUncoveredRecordsSilently(t *testing.T) {
+	t.Parallel()
+	for name, mail := range map[string]string{"removed": "", "inbox is false": ", {name: mail, type: amqp, inbox: false}"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			url := newDatabase(t, symfony.InboxTable, symfony.InboxIndex, `INSERT INTO messenger_inbox VALUES
+				('orders', '1', now()), ('mail', '1', now() - interval '400 days'), ('mail', '2', now() - interval '8 days')`)
+			file := writeManifest(t, "retention: {applicationPeriod: 365d}, discardsFailedMessages: true, "+
+				"transports: [{name: orders, type: amqp}"+mail+"]")
+			o := finish(t, command(url, "prune", "-f", file), nil).must(t, exitDone, "Deleted 0 records")
+			if output := o.stdout + o.stderr; strings.Contains(output, "mail") || strings.Contains(output, "inbox: true") {
+				t.Errorf("the run reports the transport: %s", output)
+			}
+			must.Equal(t, recordsLeft(t, url), 3, "remaining records")
+		})
+	}
+}
+
+func TestPrune_ReportsRemovedTransportWhileItsMessageWaits(t *testing.T) {
+	t.Parallel()
+	url := newDatabase(t, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable,
+		`INSERT INTO messenger_inbox VALUES ('orders', '1', now()), ('mail', 'waiting', now())`,
+		`INSERT INTO messenger_messages (queue_name, headers, body) VALUES ('failed', '{"message_id":"waiting"}', '{}')`)
+	file := writeManifest(t, withFailureQueue("type: doctrine")+"retention: {applicationPeriod: 365d}")
+	pruneDaily := func(days int) (lastOutput string) {
+		for range days {
+			pgtest.ExecuteAt(t, url, ageInbox)
+			lastOutput = finish(t, command(url, "prune", "--quiet", "-f", file), nil).must(t, exitDone).stderr
+		}
+		return lastOutput
+	}
+	must.Contain(t, pruneDaily(9), `Records of "mail" are never pruned`)
+
+	pgtest.ExecuteAt(t, url, "DELETE FROM messenger_messages")
+	must.Equal(t, pruneDaily(8), "")
+}
+
 func TestPrune_QuietPrintsOnlyWarnings(t *testing.T) {
 	t.Parallel()
 	run := func(transports string, flags ...string) string {
@@ -232,7 +269,7 @@ func TestPrune_QuietPrintsOnlyWarnings(t *testing.T) {
 		return o.stdout + o.stderr
 	}
 	must.Equal(t, run("[{name: orders, type: amqp}, {name: mails, type: amqp, batchHandlers: true}]"), "", "a declared gap")
-	must.Equal(t, run("[{name: orders, type: amqp, inbox: false}, {name: mails, type: amqp}]"), "", "records despite inbox: false")
+	must.Equal(t, run("[{name: orders, type: amqp}, {name: mails, type: amqp, inbox: false}]"), "", "records despite inbox: false")
 	must.Contain(t, run("[{name: ordrs, type: amqp}]"), "Warning:", "ordrs")
 	must.Contain(t, run("[{name: orders, type: amqp}]", "--dry-run"), "Would delete 30 records")
 }

@@ -53,8 +53,6 @@ func TestPrune_KeepsUncoveredTransports(t *testing.T) {
 	if kept := i.number("SELECT count(*) FROM messenger_inbox WHERE consumer = 'forgotten'"); kept != 1250 || i.count() != 1250 {
 		t.Errorf("%d of 1250 records of the other transport are left, and %d of all", kept, i.count())
 	}
-	must.Contain(t, report.Message,
-		`Kept 1250 expired records of transports without a window: "forgotten" (1250). To prune them, declare`)
 	if want := []Uncovered{{Transport: "forgotten", Records: 1250}}; !slices.Equal(report.Uncovered, want) {
 		t.Errorf("the report counts %+v, want %+v", report.Uncovered, want)
 	}

@@ -3,7 +3,6 @@ package pruner
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -64,7 +63,7 @@ func (r *run) summarize(ctx context.Context) error {
 		r.report.note("this count is an upper bound, because a dry run ignores renewal and holds")
 	}
 
-	from, err := r.noteUncovered(ctx)
+	from, err := r.countUncovered(ctx)
 	if err != nil {
 		return err
 	}
@@ -90,28 +89,30 @@ func (r *run) oldestTime(ctx context.Context, from time.Time) (*time.Time, error
 }
 
 // countUncoveredSQL groups a sample of the expired records by transport. Every row repeats the totals:
-// transports, records and oldest time.
+// records and oldest time.
 const countUncoveredSQL = `WITH sample AS (%s)
 	SELECT left(name::text, %d), count(*),
-		count(*) OVER (), (sum(count(*)) OVER ())::bigint, min(min(at)) OVER ()
+		(sum(count(*)) OVER ())::bigint, min(min(at)) OVER ()
 	FROM sample
 	GROUP BY name
 	ORDER BY 2 DESC, 1 LIMIT %d`
 
-// noteUncovered reports the expired records of transports that the run does not cover. It returns
+// countUncovered counts the expired records of transports that the run does not cover. It returns
 // the time column's value for the oldest of them, or the cutoff if there is none.
-func (r *run) noteUncovered(ctx context.Context) (oldest time.Time, err error) {
+//
+// The report's message omits them. Whether they deserve a warning depends on the spec, so package policy decides.
+func (r *run) countUncovered(ctx context.Context) (oldest time.Time, err error) {
 	oldest = r.cutoff
 	transports := leasetable.IsRecord + ` AND "consumer"::text <> ALL ($2::text[])`
 	sample := fmt.Sprintf(firstRecordsSQL, transports, `"handled_at" < $1 AND "handled_at" > '-infinity'`, maxSampled)
 	var largest []Uncovered
-	var names, records int64
+	var records int64
 	err = r.session.transaction(ctx, statement{
 		sql:       r.table.sql(fmt.Sprintf(countUncoveredSQL, sample, maxNameLength, maxUncoveredNames)),
 		arguments: []any{r.table.value(r.cutoff), r.table.covered},
 		each: func(rows pgx.Rows) error {
 			var u Uncovered
-			scanErr := rows.Scan(&u.Transport, &u.Records, &names, &records, &oldest)
+			scanErr := rows.Scan(&u.Transport, &u.Records, &records, &oldest)
 			u.AtLeast = records == maxSampled
 			largest = append(largest, u)
 			return scanErr
@@ -120,20 +121,7 @@ func (r *run) noteUncovered(ctx context.Context) (oldest time.Time, err error) {
 	if err != nil {
 		return oldest, fmt.Errorf("count the records of uncovered transports in %s: %w", r.table.name, err)
 	}
-	if records == 0 {
-		return oldest, nil
-	}
-	var list []string
-	for _, u := range largest {
-		list = append(list, fmt.Sprintf("%q (%d)", u.Transport, u.Records))
-	}
-	if names > maxUncoveredNames {
-		list = append(list, fmt.Sprintf("and %d more", names-maxUncoveredNames))
-	}
 	r.report.Uncovered = largest
-	r.report.note("kept %s of transports without a window: %s. "+
-		"To prune them, declare each with inbox: true",
-		expiredRecords(records, records == maxSampled), strings.Join(list, ", "))
 	return oldest, nil
 }
 

@@ -43,9 +43,6 @@ func TestPrune_ReportsLargestUncoveredTransports(t *testing.T) {
 	if !slices.Equal(report.Uncovered, want) {
 		t.Errorf("the report counts %+v, want %+v", report.Uncovered, want)
 	}
-	if !strings.Contains(report.Message, "Kept 807 expired records") || !strings.Contains(report.Message, "and 3 more") {
-		t.Errorf("the report says %q", report.Message)
-	}
 }
 
 func TestPrune_LimitsUncoveredCount(t *testing.T) {
@@ -58,9 +55,8 @@ func TestPrune_LimitsUncoveredCount(t *testing.T) {
 	o.Transports = []string{"orders"}
 	report := i.prune(o)
 	i.expect(report, ResultDone, ReasonCompleted, 0)
-	if want := []Uncovered{{"other", 100_000, true}}; !slices.Equal(report.Uncovered, want) ||
-		!strings.Contains(report.Message, "Kept 100000 or more expired records") {
-		t.Errorf("the report counts %+v and says %q", report.Uncovered, report.Message)
+	if want := []Uncovered{{"other", 100_000, true}}; !slices.Equal(report.Uncovered, want) {
+		t.Errorf("the report counts %+v, want %+v", report.Uncovered, want)
 	}
 }
 

@@ -245,10 +245,7 @@ func (v *verdict) sameInstant(reported, at time.Time) bool {
 	return reported.Equal(at)
 }
 
-var (
-	deletedPattern   = regexp.MustCompile(`(?i)(?:deleted|would delete) (\d+) records? `)
-	uncoveredPattern = regexp.MustCompile(`(?i)kept (\d+) expired records? of transports without a window`)
-)
+var deletedPattern = regexp.MustCompile(`(?i)(?:deleted|would delete) (\d+) records? `)
 
 // numberIn extracts a number from a message.
 func numberIn(message string, pattern *regexp.Regexp) (number int64, found bool) {
@@ -277,9 +274,6 @@ func (v *verdict) checkSummary() {
 		return
 	}
 	uncovered := v.summarized(v.uncovered)
-	if said, found := numberIn(r.Message, uncoveredPattern); found && said != int64(len(uncovered)) {
-		v.failf("the message says %d records of other transports, and there are %d", said, len(uncovered))
-	}
 	for _, result := range r.Uncovered {
 		kept := int64(0)
 		for k := range uncovered {

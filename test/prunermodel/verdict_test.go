@@ -38,7 +38,7 @@ func validObservation() observation {
 	oldest := o.before[foreign].at
 	o.result = result{rows: expired, report: &pruner.Report{
 		Result: pruner.ResultDone, Reason: pruner.ReasonCompleted, RowsDeleted: expired, Cutoff: &cut, OldestRemaining: &oldest,
-		Message: `deleted 2 records from "public"."messenger_inbox". kept 1 expired records of transports without a window`,
+		Message: `deleted 2 records from "public"."messenger_inbox"`,
 	}}
 	return o
 }
@@ -86,9 +86,6 @@ func TestEvaluate_DetectsEachViolation(t *testing.T) {
 		{"wrong count in the message", func(o *observation) {
 			o.result.report.Message = strings.Replace(o.result.report.Message, "2 records", "3 records", 1)
 		}, "the message says 3"},
-		{"wrong uncovered total", func(o *observation) {
-			o.result.report.Message = strings.Replace(o.result.report.Message, "kept 1", "kept 2", 1)
-		}, "of other transports"},
 		{"wrong uncovered count", func(o *observation) {
 			o.result.report.Uncovered = []pruner.Uncovered{{Transport: "mails", Records: 2}}
 		}, "2 records of the transport \"mails\", and there are 1"},
