@@ -45,7 +45,7 @@ After each step, a line that starts with "=>" shows what is in the database.`
 	failureNote = `The worker shipped the order, but crashed before it acknowledged the message.
 The demo moves the message to the failure queue, as if every redelivery had
 failed during a database outage. It then makes the message and its record
-8 days old, and adds 999 old records of other messages.`
+8 days old, and adds 999 old records of other messages, and a recent one.`
 
 	renewalNote = `Renewing resets the record's age, so Symfony keeps it. The first run puts
 deletion on hold, in case a worker is handling an old message right now.
@@ -60,7 +60,8 @@ The demo adds "period: 1h" to the manifest's retention.`
 )
 
 // backdateSQL moves the only message to the failure queue, makes it and its record 8 days old,
-// and adds 999 other expired records. The extra minute is ageMargin.
+// and adds 999 other expired records. The extra minute is ageMargin. One recent record shows the audit
+// that the inbox is on.
 const backdateSQL = `
 	UPDATE messenger_messages SET queue_name = 'failed', delivered_at = NULL,
 		headers = headers::jsonb || jsonb_build_object('type', 'App\Message\Order',
@@ -68,6 +69,7 @@ const backdateSQL = `
 			'[{"originalReceiverName":"async"}]'),
 		created_at = created_at - interval '8 days 1 minute', available_at = available_at - interval '8 days';
 	UPDATE messenger_inbox SET handled_at = handled_at - interval '8 days';
+	INSERT INTO messenger_inbox VALUES ('async', 'recent', (now() AT TIME ZONE 'utc') - interval '3 days');
 	INSERT INTO messenger_inbox
 	SELECT 'async', md5(n::text), (now() AT TIME ZONE 'utc') - interval '8 days' FROM generate_series(1, 999) n`
 
@@ -124,7 +126,7 @@ func (d *demo) play(ctx context.Context, server *pgtest.Server, operator driver)
 		cleanup = "Symfony's garbage collection deletes records that are older than 7 days."
 		retry   = "The failed message is retried."
 	)
-	input := state{1, 1000, "8 days old"}
+	input := state{1, 1001, "8 days old"}
 	collect := func() error { return d.shop.CollectGarbage(ctx) }
 
 	d.printf("\n%s", introduction)
@@ -134,8 +136,8 @@ func (d *demo) play(ctx context.Context, server *pgtest.Server, operator driver)
 			d.indent(failureNote)
 			return d.failOrder(ctx, server, aloneDatabase)
 		}, input},
-		{cleanup, collect, state{1, 0, "deleted"}},
-		{retry, func() error { return d.retry(ctx, server, aloneDatabase) }, state{2, 1, ""}},
+		{cleanup, collect, state{1, 1, "deleted"}},
+		{retry, func() error { return d.retry(ctx, server, aloneDatabase) }, state{2, 2, ""}},
 	})
 	if err != nil {
 		return err
@@ -149,22 +151,22 @@ func (d *demo) play(ctx context.Context, server *pgtest.Server, operator driver)
 			d.printf("")
 			d.result.renewed, err = operator.start(ctx, manifest)
 			return err
-		}, state{1, 1000, "0 days old"}},
+		}, state{1, 1001, "0 days old"}},
 		{"Before you retry failed messages, the audit tells you which were already handled.", func() error {
 			d.indent(auditNote)
 			return d.audit(ctx, server)
-		}, state{1, 1000, "0 days old"}},
-		{"The next run has nothing left to renew, and deletes the other 999 records.", func() error {
+		}, state{1, 1001, "0 days old"}},
+		{"The next run has nothing left to renew, and deletes the 999 old records.", func() error {
 			time.Sleep(initialHold)
 			return operator.prune(ctx, manifest)
-		}, state{1, 1, "0 days old"}},
+		}, state{1, 2, "0 days old"}},
 		{"Keeping records for only one hour would be unsafe, so the operator refuses it.", func() error {
 			d.indent(refusalNote)
 			tooShort := strings.Replace(manifest, "retention: {", "retention: {period: 1h, ", 1)
 			return operator.refuse(ctx, tooShort)
-		}, state{1, 1, "0 days old"}},
-		{cleanup, collect, state{1, 1, "0 days old"}},
-		{retry, func() error { return d.retry(ctx, server, database) }, state{1, 1, ""}},
+		}, state{1, 2, "0 days old"}},
+		{cleanup, collect, state{1, 2, "0 days old"}},
+		{retry, func() error { return d.retry(ctx, server, database) }, state{1, 2, ""}},
 	})
 	if err != nil {
 		return err

@@ -47,7 +47,8 @@ func mustHaveVerdicts(t *testing.T, entries []audit.Entry, want ...audit.Verdict
 func TestAuditList_YearsOldFailureQueue(t *testing.T) {
 	t.Parallel()
 	url := newDatabase(t, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable,
-		`INSERT INTO messenger_inbox SELECT 'async', n::text, now() - interval '40 days' FROM generate_series(1, 1000) n`)
+		`INSERT INTO messenger_inbox SELECT 'async', n::text, now() - interval '40 days' FROM generate_series(1, 1000) n`,
+		`INSERT INTO messenger_inbox VALUES ('async', 'recent', now() - interval '2 days')`)
 	conn := pgtest.Connect(t, url)
 	rows := append(symfony.Rows(), symfony.LargeMail())
 	var ids []string
@@ -161,7 +162,7 @@ func TestAuditList_UsesManifest(t *testing.T) {
 	handled := symfony.UUIDv7(time.Now().AddDate(0, 0, -50))
 	url := newDatabase(t, symfony.MessagesTable,
 		`CREATE TABLE seen (consumer text, message_id text, handled_at timestamp, PRIMARY KEY (consumer, message_id))`,
-		`INSERT INTO seen VALUES ('orders', '`+handled+`', '2020-01-01 09:00')`)
+		`INSERT INTO seen VALUES ('orders', '`+handled+`', '2020-01-01 09:00'), ('orders', 'recent', now() - interval '2 days')`)
 	broker := brokers.RunRedis(t)
 	client := broker.Client()
 	for _, id := range []string{recent, older, handled, "no-uuid"} {
@@ -240,8 +241,8 @@ func TestAuditList_TrustsRenewalUntilOutageOrRestore(t *testing.T) {
 			finish(t, command(url, "audit", "--list"), nil).must(t, exitDone, notHandledExceptions...)
 			finish(t, command(url, "audit"), nil).must(t, exitFailure, "older than the oldest record: at least 1\n")
 
-			pgtest.Execute(t, conn, `INSERT INTO messenger_inbox VALUES ('async', '2', now() - interval '1 day')`)
 			wait(8) // Symfony may really keep records for 7 days, although a year is declared.
+			pgtest.Execute(t, conn, `INSERT INTO messenger_inbox VALUES ('async', '2', now() - interval '4 days')`)
 			mustHaveVerdicts(t, auditList(t, url, "-f", file), unknown, unknown, notHandled, unknown)
 			prune()
 			pgtest.Execute(t, conn, `INSERT INTO messenger_inbox VALUES ('async', '3', now() - interval '20 days'), ('async', '4', now())`)
@@ -255,6 +256,48 @@ func TestAuditList_TrustsRenewalUntilOutageOrRestore(t *testing.T) {
 			mustHaveVerdicts(t, auditList(t, url), unknown, unknown, unknown, unknown)
 			wait(3) // Ids do not age, so the third message now dates from after the restore.
 			mustHaveVerdicts(t, auditList(t, url), unknown, unknown, notHandled, unknown)
+		})
+	}
+}
+
+func TestAuditList_IsUnknownForMessageSentWhileInboxWasOff(t *testing.T) {
+	t.Parallel()
+	// The inbox of orders is off from day 0 to day 16, and that of mail stays on. Today is day 18.
+	const sentWhileOff, onAgain, sentWhileOn, today = 14, 16, 17, 18
+	for name, lastScan := range map[string]int{"no run": -1, "sent after the last scan": 13, "daily runs": today} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			url := newDatabase(t, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable)
+			conn := pgtest.Connect(t, url)
+			file := writeManifest(t, `retention: {applicationPeriod: 365d}, transports: [{name: orders, type: doctrine, failureTransport: failed},
+				{name: mail, type: doctrine, failureTransport: failed}, {name: failed, type: doctrine, inbox: false}]`)
+			record := func(transport string) {
+				must.Get(conn.Exec(t.Context(),
+					`INSERT INTO messenger_inbox VALUES ($1, md5(random()::text), now() - interval '1 hour')`, transport)).Or(t)
+			}
+			enqueue := func(day int, transport string) {
+				headers, body := symfony.FailedJSON(symfony.UUIDv7(time.Now().AddDate(0, 0, day-today)), transport)
+				must.Get(conn.Exec(t.Context(), `INSERT INTO messenger_messages (headers, body, queue_name) VALUES ($1, $2, 'failed')`,
+					headers, body)).Or(t)
+			}
+			for day := range today + 1 {
+				pgtest.Execute(t, conn, ageInbox)
+				record("mail")
+				if day == 0 || day >= onAgain {
+					record("orders")
+				}
+				if day <= lastScan {
+					finish(t, command(url, "prune", "-f", file), nil).must(t, exitDone)
+				}
+			}
+			enqueue(sentWhileOff, "orders")
+			enqueue(sentWhileOff, "mail")
+			enqueue(sentWhileOn, "orders")
+			mustHaveVerdicts(t, auditList(t, url, "-f", file), audit.Unknown, audit.NotHandled, audit.NotHandled)
+			must.Contain(t, auditList(t, url)[0].Reason, "idle")
+
+			pgtest.Execute(t, conn, `DELETE FROM messenger_inbox WHERE consumer = 'orders' AND handled_at > now() - interval '7 days'`)
+			mustHaveVerdicts(t, auditList(t, url, "-f", file), audit.Unknown, audit.NotHandled, audit.Unknown) // as if still off
 		})
 	}
 }

@@ -53,7 +53,8 @@ SELECT count(*) FROM (SELECT FROM {table} WHERE "consumer" <> ALL ($1::text[]) L
 
 const selectOldestSQL = `
 SELECT wanted.name, oldest.handled AT TIME ZONE 'UTC' FROM unnest($1::text[]) AS wanted (name),
-LATERAL (SELECT "handled_at" AS handled FROM {table} WHERE "consumer" = wanted.name ORDER BY "handled_at" LIMIT 1) AS oldest
+LATERAL (SELECT "handled_at" AS handled FROM {table} WHERE "consumer" = wanted.name AND "handled_at" >= $2
+	ORDER BY "handled_at" LIMIT 1) AS oldest
 ORDER BY 2, 1`
 
 const selectRecordsSQL = `
@@ -285,13 +286,17 @@ func (a *auditor) readTransports(
 			a.report.Table, maxTransports)
 	}
 	return limits.Read(ctx, a.conn, func(tx pgx.Tx) error {
-		a.report.Transports, err = a.readOldest(ctx, tx)
+		a.report.Transports, err = a.readOldest(ctx, tx, time.Time{})
 		return err
 	})
 }
 
-func (a *auditor) readOldest(ctx context.Context, tx pgx.Tx) ([]Transport, error) {
-	rows, err := tx.Query(ctx, a.names.Replace(selectOldestSQL), a.transports)
+// now estimates the database's clock.
+func (a *auditor) now() time.Time { return a.report.Time.Add(time.Since(a.started)) }
+
+// readOldest returns each transport's oldest record at or after from. It omits a transport without one.
+func (a *auditor) readOldest(ctx context.Context, tx pgx.Tx, from time.Time) ([]Transport, error) {
+	rows, err := tx.Query(ctx, a.names.Replace(selectOldestSQL), a.transports, from.UTC())
 	if err != nil {
 		return nil, err
 	}
@@ -337,7 +342,7 @@ func (a *auditor) flush(ctx context.Context) error {
 	anyFailed := slices.ContainsFunc(a.pending, func(m queuescan.Message) bool { return m.FailedIn != "" })
 	err := limits.Read(ctx, a.conn, func(tx pgx.Tx) (err error) {
 		if found, err = a.readRecords(ctx, tx); err == nil && anyFailed { // Only their verdicts depend on oldest.
-			oldest, err = a.readOldest(ctx, tx)
+			oldest, err = a.readOldest(ctx, tx, a.now().Add(-certainRetention(a.options.Retention)))
 		}
 		return err
 	})

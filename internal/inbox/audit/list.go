@@ -43,7 +43,7 @@ func (a *auditor) isFailed(m queuescan.Message) bool {
 // list reports the pending messages that have failed. oldest and leases must have been read after
 // found, so that a deletion between the queries cannot lead to the verdict NotHandled.
 func (a *auditor) list(found records, oldest []Transport, leases lease.Set) error {
-	now := a.report.Time.Add(time.Since(a.started))
+	now := a.now()
 	for _, m := range a.pending {
 		entry := Entry{
 			Row: display.Printable(m.Row), Source: display.Printable(m.Source.String()), Queue: display.Printable(m.Queue),
@@ -63,11 +63,12 @@ func (a *auditor) list(found records, oldest []Transport, leases lease.Set) erro
 // finding gathers the evidence for a message and evaluates it.
 func (a *auditor) finding(m queuescan.Message, found records, oldest []Transport, leases lease.Set) Finding {
 	e := evidence{
-		now: a.report.Time.Add(time.Since(a.started)), retention: a.options.Retention, record: found[m.ID][m.FailedIn],
+		now: a.now(), retention: a.options.Retention, record: found[m.ID][m.FailedIn],
 		disabled: slices.Contains(a.options.WithoutInbox, m.FailedIn),
 		batched:  slices.Contains(a.options.Batched, m.FailedIn),
 
 		completeSince: leases.CompleteSince(m.FailedIn), renewed: leases.VouchesFor(m.FailedIn, m.Source),
+		lastScan: leases.LastScan(m.Source),
 	}
 	if i := slices.IndexFunc(oldest, func(t Transport) bool { return t.Name == m.FailedIn }); i >= 0 {
 		e.oldest = oldest[i].OldestRecord

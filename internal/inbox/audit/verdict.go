@@ -52,13 +52,16 @@ type evidence struct {
 	disabled bool
 	// batched is true if the transport is declared to have batch handlers.
 	batched bool
-	// record is the time of the message's record, and oldest that of the transport's oldest record.
+	// record is the time of the message's record, and oldest that of the transport's oldest record within
+	// certainRetention. An older record does not show that the inbox is still on.
 	// Each is zero if there is no such record.
 	record, oldest time.Time
 	// completeSince is the time from which no needed record is missing. It is zero if there is no lease.
 	completeSince time.Time
 	// renewed is true if a lease scans the message's queue and has not missed its deadline.
 	renewed bool
+	// lastScan is the start of the latest scan of the message's queue, or zero.
+	lastScan time.Time
 }
 
 // evaluate returns the verdict for a failed message. NotHandled invites a retry, so it requires
@@ -66,6 +69,8 @@ type evidence struct {
 func evaluate(m queuescan.Message, e evidence) Finding {
 	unknown := func(reason string) Finding { return Finding{Verdict: Unknown, Reason: reason} }
 	sent := idTime(m.ID)
+	// If all recent records are younger than the last scan, the inbox may have been off in between.
+	scanShowsInboxOn := e.renewed && e.oldest.Sub(e.lastScan) < clockSkew
 	switch {
 	case m.Unreadable:
 		return Finding{Verdict: Unreadable}
@@ -92,14 +97,14 @@ func evaluate(m queuescan.Message, e evidence) Finding {
 			", so its record may have been deleted.")
 	// An older record shows that the inbox was in use when the message was sent, and has not been
 	// emptied or purged that far since. Renewal cannot fake this, because it makes records younger.
-	// A transport without any record may have been emptied since the last scan.
-	case e.oldest.IsZero(), !e.renewed && sent.Sub(e.oldest) < clockSkew:
-		return unknown("The transport has no record that is older than the message, " +
-			"so the inbox may have been off or emptied since it was sent.")
+	// A transport without a recent record may have been emptied since the last scan.
+	case e.oldest.IsZero(), !scanShowsInboxOn && sent.Sub(e.oldest) < clockSkew:
+		return unknown("The transport has no recent record that is older than the message, " +
+			"so the transport was idle, or its inbox was off or emptied.")
 	// Both kinds of evidence need this. After a restore, old records survive although newer ones are gone.
 	case sent.Sub(e.completeSince) <= clockSkew:
 		return unknown("The message dates from before renewal began, or from before a gap in renewal, a loss or a restore, " +
-			"so its record may have been deleted.")
+			"or from a time when the transport was idle or its inbox was off. Its record may be missing.")
 	}
 	return Finding{Verdict: NotHandled}
 }

@@ -56,13 +56,15 @@ func TestEvaluate_RequiresEvidence(t *testing.T) {
 		"renewed, emptied":     {func(i *input) { i.renewed, i.oldest = true, time.Time{} }, Unknown, "off or emptied"},
 		"renewed, restored":    {func(i *input) { i.renewed, i.completeSince = true, now }, Unknown, "a loss or a restore"},
 		"renewed, random id":   {func(i *input) { i.renewed, i.ID = true, "42" }, Unknown, "first sent"},
+		"off since last scan":  {func(i *input) { i.renewed, i.lastScan, i.oldest = true, sent.Add(-day), now }, Unknown, "idle"},
+		"on since last scan":   {func(i *input) { i.renewed, i.lastScan = true, sent.Add(-day) }, NotHandled, ""},
 		"oldest within skew":   {func(i *input) { i.oldest = sent.Add(-time.Minute) }, Unknown, "off or emptied"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			in := input{
 				queuescan.Message{ID: id, IDs: []string{id}, FailedIn: "async", Created: now},
-				evidence{now: now, retention: 7 * day, oldest: now.Add(-30 * day)},
+				evidence{now: now, retention: 7 * day, oldest: now.Add(-6 * day), lastScan: now},
 			}
 			test.change(&in)
 			got := evaluate(in.Message, in.evidence)

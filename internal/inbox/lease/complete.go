@@ -14,7 +14,7 @@ import (
 //
 //   - since: every waiting message that was handled from this time on still has its record.
 //   - deadline: until this time, the row also vouches for messages that are handled after the scan. It
-//     is zero if the scan found no record of the transport, because Symfony's inbox may then be off.
+//     is zero if the scan found no recent record of the transport, because Symfony's inbox may then be off.
 
 // Completeness is the input from which a scan derives these rows. The zero value stores none.
 type Completeness struct {
@@ -25,8 +25,9 @@ type Completeness struct {
 	// Collected is the age from which Symfony is assumed to delete a record that is not renewed, and
 	// Pruned is the age from which runs do.
 	Collected, Pruned time.Duration
-	// Oldest returns the time of the oldest record of each transport that is known to have one. It is
-	// called at most once.
+	// Oldest returns the time of the oldest recent record of each transport that is known to have one. A
+	// record is recent if it is younger than Collected; an older one does not show that the inbox is still
+	// on. Oldest is called at most once.
 	Oldest func() map[string]time.Time
 }
 
@@ -65,7 +66,7 @@ func (s Set) completeRows(id string, sources []queuestate.Source, state redelive
 			oldest = s.Now
 		}
 
-		// Without a record from before the previous scan, Symfony's inbox may have been off since that scan.
+		// Without a recent record from before the previous scan, Symfony's inbox may have been off since that scan.
 		inboxWasOn := hasRecord && !oldest.After(previousScan)
 		// This is false for a first scan, a late scan or a new source.
 		continuesPreviousScan := s.leaseVouchesFor(id, transport, sources...)

@@ -41,7 +41,7 @@ SELECT clock_timestamp(), (SELECT coalesce(sum(pg_relation_filenode(id)::bigint)
 FROM set_config('enable_seqscan', 'off', true)`
 	selectOldest = `
 SELECT wanted.name, oldest.at FROM unnest($1::text[]) AS wanted (name),
-LATERAL (SELECT "handled_at" AS at FROM {table} WHERE "consumer" = wanted.name ORDER BY 1 LIMIT 1) AS oldest`
+LATERAL (SELECT "handled_at" AS at FROM {table} WHERE "consumer" = wanted.name AND "handled_at" > $2 ORDER BY 1 LIMIT 1) AS oldest`
 	selectRows = `SELECT left(` + rowID + `, $2), "handled_at" FROM {table} WHERE ` + isLease + ` LIMIT $1`
 	lockLease  = `SELECT pg_advisory_xact_lock(hashtextextended('` + lease.TransportName + `' || $1::text, 0))`
 	insertRow  = `
@@ -140,17 +140,19 @@ func (t Table) AdvanceScan(ctx context.Context, db postgres.Beginner, id, scope 
 	advance func(state redelivery.ScanState, now time.Time) redelivery.ScanState, complete lease.Completeness,
 ) error {
 	return t.write(ctx, db, id, func(s lease.Set, tx pgx.Tx) []lease.Write {
-		complete.Oldest = func() map[string]time.Time { return t.oldest(ctx, tx, complete.Transports) }
+		complete.Oldest = func() map[string]time.Time {
+			return t.oldest(ctx, tx, complete.Transports, s.Now.Add(-complete.Collected))
+		}
 		return s.AdvanceScan(id, scope, sources, advance, complete)
 	})
 }
 
-// oldest returns the time of each transport's oldest record. It uses a savepoint and ignores errors, such
-// as a timeout for lack of an index: a missing time only makes verdicts more cautious.
-func (t Table) oldest(ctx context.Context, tx pgx.Tx, transports []string) map[string]time.Time {
+// oldest returns the time of each transport's oldest record after a time. It uses a savepoint and ignores
+// errors, such as a timeout for lack of an index: a missing time only makes verdicts more cautious.
+func (t Table) oldest(ctx context.Context, tx pgx.Tx, transports []string, after time.Time) map[string]time.Time {
 	found := map[string]time.Time{}
 	_ = pgx.BeginFunc(ctx, tx, func(savepoint pgx.Tx) error {
-		rows, err := savepoint.Query(ctx, t.sql(selectOldest), transports) //nolint:rowserrcheck // ForEachRow checks it
+		rows, err := savepoint.Query(ctx, t.sql(selectOldest), transports, after.UTC()) //nolint:rowserrcheck // ForEachRow checks it
 		if err != nil {
 			return err
 		}
