@@ -116,6 +116,13 @@ func (s *installation) unusedName() string {
 	}
 }
 
+// declareTransports updates the manifests of the active writer and the audit to the application's transports.
+func (s *installation) declareTransports() {
+	s.t.Helper()
+	s.configure(s.active, settings{})
+	s.auditManifest = s.install(byCron, "audit", settings{}).file
+}
+
 // action is something that a person does to an installation.
 type action struct {
 	name string
@@ -170,6 +177,29 @@ var (
 			s.uninstall(w)
 		}
 		s.paused = nil
+	}}
+	addTransport = action{"add a transport", func(s *installation) {
+		s.traffic["invoices"] = day
+		s.declareTransports()
+	}}
+	// The last message leaves a record that neither Symfony nor a later run may delete.
+	removeTransport = action{"remove a transport", func(s *installation) {
+		for _, name := range []string{"invoices", "mail"} {
+			if _, exists := s.traffic[name]; exists {
+				s.handle(name, "last of "+name+" "+s.now.Format(time.RFC3339), s.now, defaultWindow)
+				s.passDays(1)
+				delete(s.traffic, name)
+				s.declareTransports()
+				return
+			}
+		}
+	}}
+	deleteRemovedRecords = action{"delete the records of removed transports", func(s *installation) {
+		for _, name := range []string{"invoices", "mail"} {
+			if _, exists := s.traffic[name]; !exists {
+				s.destroy("DELETE FROM messenger_inbox WHERE consumer = '" + name + "'")
+			}
+		}
 	}}
 	enableInbox = action{"enable Symfony's inbox", func(s *installation) { s.inboxOff = false }}
 	// The runs before and after the dump let the leases show the restore. Without them, the loss is a

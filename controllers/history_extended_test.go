@@ -40,6 +40,15 @@ func TestHistory_ScriptedLeavesNoTrace(t *testing.T) {
 		"cron has a typo":                  {setup: setup{first: byCron}, actions: []action{waitDays(2), typoAndRevert}},
 		"a resource has a typo":            {setup: setup{first: byOperator}, actions: []action{waitDays(2), typoAndRevert}},
 		"cron has a typo in its first run": {setup: setup{first: byCron}, actions: []action{typoAndRevert}},
+		"cron gains and loses a transport": {
+			setup: setup{first: byCron}, actions: []action{waitDays(1), addTransport, waitDays(2), removeTransport},
+		},
+		"a resource loses a transport after a trial": {
+			setup: setup{first: byOperator}, actions: []action{trial, removeTransport}, later: shortenSymfonyRetention,
+		},
+		"the records of a removed transport are deleted": {
+			setup: setup{first: byOperator, noPeriod: true}, actions: []action{removeTransport, deleteRemovedRecords},
+		},
 		"the inbox is enabled after the first runs": {
 			setup: setup{first: byOperator, inboxOff: true}, actions: []action{waitDays(2), enableInbox},
 		},
@@ -88,7 +97,7 @@ func randomHistory(seed uint64) history {
 	}}
 	choices := []action{
 		trial, unboundedTrial, rename, move, suspendAndReplace, suspendAndResume, typoAndRevert,
-		deleteAndReinstall, deletePaused, dumpAndRestore,
+		deleteAndReinstall, deletePaused, dumpAndRestore, addTransport, removeTransport, deleteRemovedRecords,
 	}
 	if h.redis {
 		choices = append(choices, neighborStops, neighborStops)

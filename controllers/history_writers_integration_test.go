@@ -4,8 +4,10 @@ package controllers
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -45,6 +47,8 @@ type writer struct {
 	// settings are those of the file, and server holds the failure queue that it declares.
 	settings settings
 	server   *redisServer
+	// spec is the parsed file.
+	spec v1alpha1.MessagingInboxSpec
 	// resource is nil for cron.
 	resource *v1alpha1.MessagingInbox
 	// lastRun is the result of the last inbox prune or Job. A Job has no output.
@@ -67,16 +71,23 @@ var (
 	omittedPeriod = historyRetention{"{applicationPeriod: 10d}", 10 * day, 10*day - 6*time.Hour}
 )
 
-func (w *writer) manifest(namespace string, retention historyRetention) string {
+// manifest returns the writer's file for an application with the given work transports.
+func (w *writer) manifest(namespace string, retention historyRetention, names []string) string {
 	c := w.settings
 	failed := failureQueue
 	if w.server != nil {
 		failed = "{name: failed, type: redis, inbox: false, observe: {secretRef: {name: redis}, queue: " + failedStream + "}}"
 	}
-	transports := "{name: orders, type: doctrine, failureTransport: failed}, " + failed
-	if c.noFailureTransport {
-		transports = "{name: orders, type: doctrine}"
+	var declared []string
+	options := "type: doctrine"
+	if !c.noFailureTransport {
+		declared = append(declared, failed)
+		options += ", failureTransport: failed"
 	}
+	for _, name := range names {
+		declared = append(declared, fmt.Sprintf("{name: %s, %s}", name, options))
+	}
+	transports := strings.Join(declared, ", ")
 	if c.rabbitMQ {
 		transports += ", {name: events, type: amqp, failureTransport: failed}"
 	}
@@ -109,12 +120,13 @@ func (s *installation) install(kind writerKind, name string, c settings) *writer
 func (s *installation) configure(w *writer, c settings) {
 	s.t.Helper()
 	w.settings = c
-	text := []byte(w.manifest(s.inbox.Namespace, s.start.retention()))
+	text := []byte(w.manifest(s.inbox.Namespace, s.start.retention(), slices.Sorted(maps.Keys(s.traffic))))
 	must.Succeed(s.t, os.WriteFile(w.file, text, 0o600))
+	desired := must.Get(manifest.Parse(w.file, text)).Or(s.t)[0]
+	w.spec = *desired.Spec.DeepCopy()
 	if w.kind == byCron {
 		return
 	}
-	desired := must.Get(manifest.Parse(w.file, text)).Or(s.t)[0]
 	if w.resource == nil {
 		apply(s.t, desired)
 		w.resource = desired
@@ -144,11 +156,13 @@ func (s *installation) run(w *writer) {
 	s.t.Helper()
 	due := s.recordsToRenew(w)
 	ran := true
-	if w.kind == byCron {
-		w.lastRun = s.command(w.server, "prune", "--quiet", "-f", w.file)
-	} else {
-		ran = s.runOperator(w)
-	}
+	s.mustKeepUndeclaredRecords(&w.spec, func() {
+		if w.kind == byCron {
+			w.lastRun = s.command(w.server, "prune", "--quiet", "-f", w.file)
+		} else {
+			ran = s.runOperator(w)
+		}
+	})
 	s.keepsNeededRecords(w)
 	if !ran {
 		return

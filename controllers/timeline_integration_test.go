@@ -32,6 +32,15 @@ const day = 24 * time.Hour
 // ahead of its own.
 var timelineStart = time.Date(2024, time.January, 8, 11, 50, 0, 0, time.UTC)
 
+// rarely is the time between two messages of the transport "mail". It exceeds Symfony's default retention.
+const rarely = 12 * day
+
+// trafficStart is the full hour, about four days before timelineStart, from which all traffic is timed.
+var trafficStart = timelineStart.Add(-4 * day).Truncate(time.Hour)
+
+// defaultWindow is the redelivery window of a transport with default settings.
+const defaultWindow = 47 * time.Hour
+
 // timeline plays a Symfony application and the operator on a simulated clock. After every reconcile
 // and every garbage collection, it checks Ready and that no required record is missing.
 type timeline struct {
@@ -42,6 +51,8 @@ type timeline struct {
 	stride time.Duration
 	// symfonyRetention is the inbox.retention of the running workers, which may differ from the spec.
 	symfonyRetention time.Duration
+	// traffic maps each transport of the application to the time between its messages, in whole hours.
+	traffic map[string]time.Duration
 	// inboxOff is true while the workers handle messages without recording them.
 	inboxOff bool
 	// ready is the expected reason of Ready.
@@ -69,7 +80,7 @@ func newUnmanagedTimeline(t *testing.T, spec string) *timeline {
 	t.Helper()
 	l := &timeline{
 		harness: newHarnessAt(t, spec, timelineStart), t: t, stride: day, ready: v1alpha1.ReasonSucceeded,
-		required: map[string]time.Time{},
+		required: map[string]time.Time{}, traffic: map[string]time.Duration{"orders": time.Hour, "mail": rarely},
 	}
 	l.conn, l.symfonyRetention = pgtest.Connect(t, l.target(t)), l.inbox.Spec.Retention.ApplicationPeriod.Duration()
 	l.Live, l.wallClock = backdatedReader{kube}, l.Clock
@@ -82,6 +93,7 @@ func newUnmanagedTimeline(t *testing.T, spec string) *timeline {
 	for _, builtIn := range []string{"now", "statement_timestamp", "clock_timestamp"} {
 		l.defineClock(builtIn, "simulated_time()")
 	}
+	l.handle("mail", "welcome", trafficStart, defaultWindow) // the table's oldest record
 	l.work(3 * day)
 	return l
 }
@@ -119,20 +131,24 @@ func (l *timeline) defineClock(name, expression string) {
 		name, expression))
 }
 
-// work lets time pass for the application alone. It handles a message of the transport "orders" at
-// every full hour, and then collects garbage.
+// work lets time pass for the application alone. It handles the messages of l.traffic. Like Symfony, it
+// collects the garbage only of transports that had a message.
 func (l *timeline) work(d time.Duration) {
 	l.t.Helper()
-	const window = 47 * time.Hour // of a transport with default settings
 	end := l.now.Add(d)
+	var used []string
 	for at := l.now.Truncate(time.Hour).Add(time.Hour); !at.After(end); at = at.Add(time.Hour) {
-		l.handle("orders", at.Format(time.RFC3339), at, window)
+		for transport, interval := range l.traffic {
+			if at.Sub(trafficStart)%interval == 0 {
+				l.handle(transport, transport+" "+at.Format(time.RFC3339), at, defaultWindow)
+				used = append(used, transport)
+			}
+		}
 	}
 	l.setClock(end)
-	// Each worker collects the records of its own transport, so Symfony never deletes a lease.
-	const gc = "DELETE FROM messenger_inbox WHERE handled_at < $1 AND consumer <> $2"
+	const gc = "DELETE FROM messenger_inbox WHERE handled_at < $1 AND consumer = ANY ($2)"
 	cutoff := end.Add(-l.symfonyRetention)
-	l.collected += must.Get(l.conn.Exec(l.t.Context(), gc, cutoff, lease.TransportName)).Or(l.t).RowsAffected()
+	l.collected += must.Get(l.conn.Exec(l.t.Context(), gc, cutoff, used)).Or(l.t).RowsAffected()
 	l.mustHaveRequiredRecords("Symfony's garbage collection")
 }
 
@@ -189,6 +205,19 @@ func (l *timeline) mustHaveRequiredRecords(after string) {
 	}
 }
 
+// mustKeepUndeclaredRecords calls run, which must delete no record of a transport that the spec does not
+// declare with an inbox, however old the record is.
+func (l *timeline) mustKeepUndeclaredRecords(spec *v1alpha1.MessagingInboxSpec, run func()) {
+	l.t.Helper()
+	const count = "SELECT count(*) FROM messenger_inbox WHERE consumer <> ALL ($1)"
+	declared := append(policy.CoveredTransports(spec), lease.TransportName)
+	before := pgtest.Value[int](l.t, l.conn, count, declared)
+	run()
+	if deleted := before - pgtest.Value[int](l.t, l.conn, count, declared); deleted > 0 {
+		l.fatalf("a run deleted %d records of undeclared transports", deleted)
+	}
+}
+
 // operate reconciles, and executes the pruning Job if one is due.
 func (l *timeline) operate() {
 	l.t.Helper()
@@ -199,10 +228,12 @@ func (l *timeline) operate() {
 	}
 	job := activeJob(l.t, l.jobs(l.t))
 	env := runconfig.Env{runconfig.DatabasePrefix + runconfig.URLSuffix: l.target(l.t)}
-	report := must.Get(runner.Prune(l.t.Context(), configOf(l.t, job), env, nil)).Or(l.t)
-	l.deleted = report.RowsDeleted
+	l.mustKeepUndeclaredRecords(&l.inbox.Spec, func() {
+		report := must.Get(runner.Prune(l.t.Context(), configOf(l.t, job), env, nil)).Or(l.t)
+		l.deleted = report.RowsDeleted
+		l.finishJob(l.t, job, 0, &report)
+	})
 	l.mustHaveRequiredRecords("the pruning run")
-	l.finishJob(l.t, job, 0, &report)
 	l.reconcile()
 }
 

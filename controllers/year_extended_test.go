@@ -3,6 +3,7 @@
 package controllers
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -20,6 +21,15 @@ func (l *timeline) deploy(spec string) {
 	l.commit(func(old *v1alpha1.MessagingInboxSpec) { *old = newInbox(l.t, l.inbox.Namespace, spec).Spec })
 }
 
+// removeMail removes the transport "mail" from the application and the spec. It does not reconcile.
+func (l *timeline) removeMail() {
+	l.t.Helper()
+	delete(l.traffic, "mail")
+	change(l.t, l.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
+		spec.Transports = slices.DeleteFunc(spec.Transports, func(t v1alpha1.Transport) bool { return t.Name == "mail" })
+	})
+}
+
 // TestYear_NeedsNoManualStep plays the events of an ordinary year. Nobody acknowledges a warning.
 // Throughout, Ready is True unless an event says otherwise, Symfony collects garbage, and no required
 // record may be deleted. Each event ends without a warning and with a run that deletes records.
@@ -28,6 +38,10 @@ func TestYear_NeedsNoManualStep(t *testing.T) {
 	const (
 		lost    = v1alpha1.ReasonRecordsLost
 		overdue = v1alpha1.ReasonRenewalOverdue
+
+		keepsYear  = allDefaults + "\n  retention: {applicationPeriod: 365d}"
+		keepsWeek  = allDefaults + "\n  retention: {applicationPeriod: 7d}"
+		deleteMail = "DELETE FROM messenger_inbox WHERE consumer = 'mail'"
 	)
 	playEvents(t, map[string]yearEvent{
 		"with all defaults, Symfony's garbage collection never finds a record": {allDefaults, func(l *timeline) {
@@ -51,7 +65,7 @@ func TestYear_NeedsNoManualStep(t *testing.T) {
 		"a year is declared, but Symfony still deletes after a week": {allDefaults, func(l *timeline) {
 			l.deploy(allDefaults + "\n  retention: {applicationPeriod: 365d}")
 			l.passUntil(5*day, v1alpha1.ReasonForeignPurge)
-			must.Contain(l.t, l.inbox.Status.Warnings[0].Message, "should last 8754h", "inbox.retention on every worker")
+			must.Contain(l.t, l.inbox.Status.Warnings[0].Message, `transport "orders"`, "should last 8754h", "inbox.retention on every worker")
 
 			l.symfonyRetention, l.stride = 365*day, 2*day
 			l.passUntil(4 * day)
@@ -65,6 +79,33 @@ func TestYear_NeedsNoManualStep(t *testing.T) {
 			l.mustPruneWithin(l.stride)
 			l.deploy(year + "}")
 			must.Equal(l.t, l.pass(4*day), 0, "records pruned after the period was removed")
+		}},
+		"a transport is added to the application, and later to the spec": {keepsWeek, func(l *timeline) {
+			l.traffic["invoices"] = day
+			l.pass(2 * day)
+			l.deploy(strings.Replace(keepsWeek, "[", "[{name: invoices, type: doctrine, failureTransport: failed}, ", 1))
+			l.pass(7 * day)
+			l.mustPruneWithin(l.stride)
+		}},
+		"a transport is removed, and its records outlast the retention": {keepsWeek, func(l *timeline) {
+			l.removeMail()
+			l.pass(8 * day)
+			l.mustPruneWithin(l.stride)
+			must.Equal(l.t, l.inbox.Status.Table.OldestRecord.UTC(), trafficStart, "the record of mail")
+		}},
+		"a transport is removed, and its records are deleted later": {keepsYear, func(l *timeline) {
+			l.removeMail()
+			l.pass(2 * day)
+			l.destroy(deleteMail)
+			l.pass(2 * day)
+		}},
+		"a transport is removed together with its recent records": {keepsYear, func(l *timeline) {
+			l.enqueue("failed", "orders", "declined") // With empty queues, a loss would end at once.
+			l.handle("mail", "goodbye", l.now, defaultWindow)
+			l.pass(2 * time.Hour)
+			l.removeMail()
+			l.destroy(deleteMail)
+			l.pass(time.Hour)
 		}},
 		"staging is truncated": {rabbitMQ, func(l *timeline) {
 			l.destroy("TRUNCATE messenger_inbox")
@@ -171,6 +212,7 @@ func TestYear_NeedsNoManualStep(t *testing.T) {
 			l.mustPruneWithin(l.stride)
 		}},
 		"a message of an undeclared transport waits": {doctrineOnly, func(l *timeline) {
+			l.traffic["invoices"] = day
 			l.enqueue("failed", "invoices", "unpaid")
 			l.pass(8 * day)
 			l.mustPruneWithin(l.stride)
