@@ -36,10 +36,8 @@ func (o *Observer) InspectRecords(ctx context.Context, preliminary *policy.Decis
 func (o *Observer) sampleTable(ctx context.Context, protected time.Duration) (err error) {
 	sample := &lossdetect.Sample{}
 	history := cmp.Or(o.Memory.History, &lossdetect.History{})
-	if sample.Ages, err = tablestats.ReadAges(ctx, o.DB, o.Contract, o.Table); err != nil {
-		return err
-	}
-	if o.Facts.Records.OldestCovered, err = o.oldestCovered(ctx, sample.Ages); err != nil {
+	covered := policy.CoveredTransports(&o.Inbox.Spec)
+	if sample.Ages, err = tablestats.ReadAges(ctx, o.DB, o.Contract, o.Table, covered); err != nil {
 		return err
 	}
 	if sample.Counters, err = tablestats.ReadCounters(ctx, o.DB, o.Contract, o.Table); err != nil {
@@ -48,23 +46,12 @@ func (o *Observer) sampleTable(ctx context.Context, protected time.Duration) (er
 	o.Facts.Records.Sample = sample
 	sample.Check, err = tablestats.CheckCanaries(ctx, o.DB, o.Contract, o.Table, tablestats.CanaryQuery{
 		Earlier:    history.Canaries,
-		Oldest:     history.OldestKey,
+		Oldest:     history.OldestRecords,
 		Now:        sample.Clock,
 		Protected:  protected,
-		Transports: policy.CoveredTransports(&o.Inbox.Spec),
+		Transports: covered,
 	})
 	return err
-}
-
-// oldestCovered returns the time of the oldest record of the covered transports, or nil. It needs a query
-// only if the table's oldest record belongs to another transport.
-func (o *Observer) oldestCovered(ctx context.Context, table lossdetect.Ages) (*time.Time, error) {
-	covered := policy.CoveredTransports(&o.Inbox.Spec)
-	if table.Oldest == nil || slices.Contains(covered, table.OldestKey.Transport) {
-		return table.Oldest, nil
-	}
-	ages, err := tablestats.ReadAgesOf(ctx, o.DB, o.Contract, o.Table, covered)
-	return ages.Oldest, err
 }
 
 // SampleTransports finds unknown transport names in the table, and the newest record of each covered

@@ -20,7 +20,7 @@ func (e *evaluation) updateBehind() {
 }
 
 func (e *evaluation) hasLongExpiredRecord() bool {
-	oldest := e.facts.Records.OldestCovered
+	oldest := e.facts.Records.Sample.OldestCovered()
 	retention := e.Status.Retention
 	if oldest == nil || retention == nil || retention.PruneAfter == nil {
 		return false

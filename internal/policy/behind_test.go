@@ -12,7 +12,7 @@ import (
 func TestEvaluate_RecordsSinceWhenPruningIsBehind(t *testing.T) {
 	const spec = "retention: {period: 100h}\n  transports: [{name: orders, type: doctrine}]"
 	oldest := func(hours time.Duration) RecordFacts {
-		return RecordFacts{Sample: &lossdetect.Sample{}, OldestCovered: new(start.Add(-hours * time.Hour))}
+		return RecordFacts{Sample: &lossdetect.Sample{Ages: agesOf(start.Add(-hours * time.Hour))}}
 	}
 	behind := Evaluate(&v1alpha1.MessagingInbox{Spec: *declared(t, spec)}, &Facts{Records: oldest(125)}, start)
 	must.Equal(t, behind.State.BehindSince.Equal(start), true, "25 hours after the record expired")

@@ -127,8 +127,6 @@ type RecordFacts struct {
 	History *lossdetect.History
 	// Sample has the table's statistics and the canary check. Evaluate fills in its other fields.
 	Sample *lossdetect.Sample
-	// OldestCovered is the time of the oldest record of the covered transports, or nil. It is read with Sample.
-	OldestCovered *time.Time
 	// SampleFailure is the error from sampling. Sample is still set if only the canary check failed.
 	SampleFailure *errclass.Failure
 	// Transports is nil if the database is unreachable, or the query ended in TransportsFailure.

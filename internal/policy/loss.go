@@ -156,10 +156,11 @@ func (r *Resource) foreignPurge(history *lossdetect.History) *v1alpha1.Warning {
 	if warning.Critical {
 		risk = "A message can be redelivered later than that, and would be handled twice."
 	}
-	warning.Message = fmt.Sprintf("Records of table %s should last %s, but Symfony or another client deleted some after %s or less. "+
+	warning.Message = fmt.Sprintf("Records of transport %q in table %s should last %s, "+
+		"but Symfony or another client deleted some after %s or less. "+
 		"%s Check that inbox.retention on every worker matches spec.retention.applicationPeriod, and that no cleanup job "+
 		"deletes from the table. The warning ends once records reach an age of %s.",
-		r.tableName(), display.WithDays(r.lifetime()), display.Duration(purge.Age.Truncate(time.Minute)), risk,
+		purge.Transport, r.tableName(), display.WithDays(r.lifetime()), display.Duration(purge.Age.Truncate(time.Minute)), risk,
 		display.Duration(purge.RecoveryAge(r.lifetime()).Round(time.Minute)))
 	return warning
 }

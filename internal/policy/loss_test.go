@@ -135,7 +135,7 @@ func TestRecordsLost_AfterPauseDoesNotFollowDefaultPeriod(t *testing.T) {
 				Counters: lossdetect.Counters{Clock: w.now, Table: 1, Files: 2},
 				Ages:     lossdetect.Ages{Known: true},
 				Check: lossdetect.CanaryCheck{
-					Known: true, OldestGone: true, Checked: []lossdetect.Checked{{Handled: *lastSample.Oldest, Transport: "orders"}},
+					Known: true, Checked: []lossdetect.Checked{{Handled: *lastSample.Oldest, Transport: "orders"}},
 				},
 			}
 			must.Equal(t, w.change(everyMinute+test.after).History.Lost != nil, test.lost, "a TRUNCATE is a loss")
@@ -192,29 +192,33 @@ func TestProtectedAge_IsShorterOfRequiredAndEffective(t *testing.T) {
 
 func TestForeignPurge_IsCriticalOnlyForRequiredRecords(t *testing.T) {
 	const age = 168*time.Hour + 307*time.Second
-	facts := warningEvidence{History: &lossdetect.History{EarlyPurge: &lossdetect.EarlyPurge{Age: age}}, Now: start}
+	facts := warningEvidence{History: &lossdetect.History{EarlyPurge: &lossdetect.EarlyPurge{Age: age, Transport: "orders"}}, Now: start}
 	must.Equal(t, warningsOf(evaluated(t, 100, 168), facts), "")
 	must.Equal(t, warningsOf(evaluated(t, 200, 336), facts), "ForeignPurge critical")
 	r := evaluated(t, 100, 336)
 	must.Equal(t, warningsOf(r, facts), "ForeignPurge")
-	must.Contain(t, r.Status.Warnings[0].Message, "after 168h5m or less", "336h", "spec.retention.applicationPeriod")
+	must.Contain(t, r.Status.Warnings[0].Message, `transport "orders"`, "after 168h5m or less", "336h", "spec.retention.applicationPeriod")
 
 	spec := declared(t, "retention: {period: 720h, applicationPeriod: Never}\n  "+doctrineOnly)
 	must.Equal(t, planRenewal(spec, Observations{}, facts.History).Policy.ApplicationPeriod, age,
 		"the deadline follows the observed age")
 }
 
+// agesOf returns the ages of a table whose oldest record belongs to "orders".
+func agesOf(oldest time.Time) lossdetect.Ages {
+	record := lossdetect.Canary{Key: lossdetect.Key{Transport: "orders", ID: "1"}, Handled: oldest}
+	return lossdetect.Ages{Known: true, Oldest: &oldest, OldestRecords: []lossdetect.Canary{record}}
+}
+
 func TestForeignPurge_ExcusesWhatAnotherResourceMayPrune(t *testing.T) {
 	for name, test := range map[string]struct {
-		shared    bool
-		transport string
-		age       time.Duration
-		want      []string
+		shared bool
+		age    time.Duration
+		want   []string
 	}{
-		"no other lease":  {false, "orders", 100 * time.Hour, []string{v1alpha1.ReasonForeignPurge}},
-		"not required":    {true, "orders", 100 * time.Hour, nil},
-		"required":        {true, "orders", 10 * time.Hour, []string{v1alpha1.ReasonForeignPurge}},
-		"other transport": {true, "mail", 10 * time.Hour, nil},
+		"no other lease": {false, 100 * time.Hour, []string{v1alpha1.ReasonForeignPurge}},
+		"not required":   {true, 100 * time.Hour, nil},
+		"required":       {true, 10 * time.Hour, []string{v1alpha1.ReasonForeignPurge}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, everyMinute)
@@ -224,8 +228,8 @@ func TestForeignPurge_ExcusesWhatAnotherResourceMayPrune(t *testing.T) {
 			for _, age := range []time.Duration{test.age, time.Hour} {
 				w.facts.Records.Sample = &lossdetect.Sample{
 					Counters: lossdetect.Counters{Clock: w.now, Table: 1},
-					Ages:     lossdetect.Ages{Known: true, Oldest: new(w.now.Add(-age)), OldestKey: lossdetect.Key{Transport: test.transport}},
-					Check:    lossdetect.CanaryCheck{Known: true, OldestGone: true},
+					Ages:     agesOf(w.now.Add(-age)),
+					Check:    lossdetect.CanaryCheck{Known: true, OldestGone: []string{"orders"}},
 				}
 				w.step()
 			}
@@ -263,8 +267,8 @@ func TestForeignPurge_IsNotExcusedByFormerWriter(t *testing.T) {
 				}
 				w.facts.Records.Sample = &lossdetect.Sample{
 					Counters: lossdetect.Counters{Clock: now, Table: 1},
-					Ages:     lossdetect.Ages{Known: true, Oldest: new(end.Add(-oldestAge)), OldestKey: lossdetect.Key{Transport: "orders"}},
-					Check:    lossdetect.CanaryCheck{Known: true, OldestGone: true},
+					Ages:     agesOf(end.Add(-oldestAge)),
+					Check:    lossdetect.CanaryCheck{Known: true, OldestGone: []string{"orders"}},
 				}
 				w.step()
 			}
@@ -281,7 +285,7 @@ func TestForeignPurge_IsNotExcusedByFormerWriter(t *testing.T) {
 func (w *world) collect(age time.Duration) *world {
 	sample := &lossdetect.Sample{
 		Counters: lossdetect.Counters{Clock: w.now, Table: 1},
-		Ages:     lossdetect.Ages{Known: true, Oldest: &hoursAgo(100).Time, OldestKey: lossdetect.Key{Transport: "mail"}},
+		Ages:     lossdetect.Ages{Known: true, Oldest: &hoursAgo(100).Time},
 		Check:    lossdetect.CanaryCheck{Known: true},
 	}
 	for _, canary := range []time.Duration{40 * time.Hour, 25 * time.Hour, time.Hour} {

@@ -169,8 +169,8 @@ func TestDropEndedHold_KeepsMessageWhileDeletionIsDelayed(t *testing.T) {
 	must.Equal(t, w.advance(time.Hour).Status.Pruning.LastRun.Message, "", "after the hold")
 
 	w = heldForAnHour()
-	w.facts.Records.OldestCovered = new(start.AddDate(0, 0, -30))
-	must.Equal(t, w.sample(true).advance(time.Hour).Status.Pruning.LastRun.Message, message, "while pruning is behind")
+	w.sample(true).facts.Records.Sample.Ages = agesOf(start.AddDate(0, 0, -30))
+	must.Equal(t, w.advance(time.Hour).Status.Pruning.LastRun.Message, message, "while pruning is behind")
 }
 
 // addScanState adds a scan state of the resource to the leases.

@@ -3,7 +3,6 @@ package policy
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -65,18 +64,15 @@ func (e *evaluation) updateHistory() {
 	if e.facts.Records.Sample != nil {
 		sample := *e.facts.Records.Sample
 		sample.Leases = e.leaseRows()
+		sample.Covered = CoveredTransports(&e.Spec)
 		sample.Protected = e.ProtectedAge()
 		sample.Retention = e.lifetime()
 		sample.CanaryMaxAge = e.cappedLifetime()
 		sample.Cutoff, sample.PruningIdle = e.pruningCutoff(e.now)
 		if e.othersMayHavePruned() {
-			// Another resource may prune any record that the lease does not require, which includes all
-			// records of other transports.
+			// Another resource may prune any record that the lease does not require.
 			sample.Retention = sample.Protected
 			sample.CanaryMaxAge = sample.Protected
-			if e.History != nil && !slices.Contains(CoveredTransports(&e.Spec), e.History.OldestKey.Transport) {
-				sample.Check.OldestGone = false
-			}
 		}
 		e.History = lossdetect.Advance(e.History, sample)
 	}

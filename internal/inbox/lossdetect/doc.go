@@ -21,6 +21,12 @@
 // pruning run. Nor is it a loss after a failover if the record was less than ten minutes old: a
 // replica that lacks the record also lacks the handler's changes.
 //
+// # Early purges
+//
+// Symfony collects garbage per transport, and only while that transport has traffic, so an old record
+// of one transport says nothing about another. Each sample therefore also looks up the previous oldest
+// record of up to 24 covered transports. A transport that lost all its records shows no purge.
+//
 // # Limitations
 //
 // The check can miss the loss of a few records among many, of records less than a minute old and,

@@ -25,6 +25,8 @@ const (
 type Sample struct {
 	Counters
 	Ages
+	// Covered are the transports that the resource declares with an inbox.
+	Covered []string
 	// PruningIdle is true if the resource has no active pruning Job, so that Cutoff covers all of
 	// its deletions.
 	PruningIdle bool
@@ -51,8 +53,8 @@ type History struct {
 	// Oldest is the time of the oldest record in the last sample, or nil if there is no known
 	// record.
 	Oldest *time.Time `json:"oldest,omitzero"`
-	// OldestKey is the key of that record.
-	OldestKey Key `json:"oldestKey,omitzero"`
+	// OldestRecords holds the oldest record of up to 24 covered transports: those with the newest records.
+	OldestRecords []Canary `json:"oldestRecords,omitempty"`
 	// Retention, CanaryMaxAge and Protected are copied from the last sample.
 	Retention    time.Duration `json:"retention,omitzero"`
 	CanaryMaxAge time.Duration `json:"canaryMaxAge,omitzero"`
@@ -74,8 +76,10 @@ type EarlyPurge struct {
 	// Age is the smallest known upper bound of a vanished record's age: the observed retention
 	// is at most this.
 	Age time.Duration `json:"age,omitzero"`
-	// Transport is set if the canaries of that transport showed the purge.
+	// Transport is the transport of that record.
 	Transport string `json:"transport,omitzero"`
+	// ByCanaries is true if missing canaries showed the purge, and false if only the oldest record did.
+	ByCanaries bool `json:"byCanaries,omitzero"`
 	// SeenAt is when it was last observed, by the database's clock.
 	SeenAt time.Time `json:"seenAt,omitzero"`
 }
@@ -88,7 +92,7 @@ func Advance(history *History, sample Sample) *History {
 			return nil
 		}
 		return &History{
-			Last: sample.Counters, Oldest: sample.Oldest, OldestKey: sample.OldestKey,
+			Last: sample.Counters, Oldest: sample.Oldest, OldestRecords: sample.followed(),
 			Retention: sample.Retention, CanaryMaxAge: sample.CanaryMaxAge, Protected: sample.Protected, Canaries: sample.Check.Next,
 		}
 	}
@@ -99,7 +103,7 @@ func Advance(history *History, sample Sample) *History {
 	next := *history
 	next.Last = sample.Counters
 	next.Oldest = sample.Oldest
-	next.OldestKey = sample.OldestKey
+	next.OldestRecords = sample.followed()
 	next.Retention = sample.Retention
 	next.CanaryMaxAge = sample.CanaryMaxAge
 	next.Protected = sample.Protected
@@ -169,7 +173,7 @@ func sameEarlyPurge(a, b *EarlyPurge) bool {
 	if a == nil || b == nil {
 		return a == b
 	}
-	return a.Age == b.Age
+	return a.Age == b.Age && a.Transport == b.Transport
 }
 
 // abortedInserts counts the inserts between two readings that the unique key refused or that were

@@ -1,6 +1,8 @@
 package lossdetect
 
 import (
+	"cmp"
+	"strconv"
 	"testing"
 	"time"
 
@@ -15,7 +17,8 @@ var start = time.Date(2026, 5, 4, 12, 0, 0, 0, time.UTC)
 func at(elapsed time.Duration, edit func(*Sample)) Sample {
 	sample := Sample{
 		Counters:     Counters{Clock: start.Add(elapsed), Table: 1},
-		Check:        CanaryCheck{OldestGone: true},
+		Check:        CanaryCheck{OldestGone: []string{"orders"}},
+		Covered:      []string{"orders", "mail", "a", "b", "c"},
 		Ages:         Ages{Known: true},
 		PruningIdle:  true,
 		Retention:    14 * day,
@@ -32,6 +35,7 @@ func oldest(age time.Duration) func(*Sample) {
 	return func(sample *Sample) {
 		instant := sample.Clock.Add(-age)
 		sample.Oldest = &instant
+		sample.OldestRecords = []Canary{{Key{"orders", "1"}, instant}}
 	}
 }
 
@@ -71,7 +75,7 @@ func TestAdvance_DetectsEarlyPurge(t *testing.T) {
 			[]Sample{at(0, oldest(week)), at(time.Hour, func(sample *Sample) { sample.Table = 9 })}, 0},
 		"a renewal": {
 			[]Sample{at(0, oldest(week)),
-				at(time.Hour, func(sample *Sample) { oldest(day)(sample); sample.Check.OldestGone = false })}, 0},
+				at(time.Hour, func(sample *Sample) { oldest(day)(sample); sample.Check.OldestGone = nil })}, 0},
 		"a reset of the statistics hides nothing": {
 			[]Sample{at(0, func(sample *Sample) { oldest(week)(sample); sample.Inserted = 100 }),
 				at(time.Hour, oldest(day))}, week + time.Hour},
@@ -96,6 +100,53 @@ func TestAdvance_DetectsEarlyPurge(t *testing.T) {
 			}
 		})
 	}
+}
+
+// twoTransports returns a sample of the given day, in which the oldest records of "orders" and "mail" have
+// the given ages in days. An age of 0 means no record. gone lists the transports that lost their oldest.
+func twoTransports(today, orders, mail int, gone ...string) Sample {
+	return at(time.Duration(today)*day, func(sample *Sample) {
+		sample.Retention = 365 * day
+		sample.Check.OldestGone = gone
+		for transport, age := range map[string]int{"orders": orders, "mail": mail} {
+			if age > 0 {
+				sample.OldestRecords = append(sample.OldestRecords, Canary{Key{transport, "1"}, sample.Clock.AddDate(0, 0, -age)})
+			}
+		}
+		sample.Oldest = sample.OldestCovered()
+	})
+}
+
+func TestAdvance_EvaluatesEachTransportByItsOwnRecords(t *testing.T) {
+	ordersPurged := twoTransports(1, 7, 21, "orders")
+	ordersRemoved := twoTransports(2, 0, 22)
+	ordersRemoved.Covered = []string{"mail"}
+	orders := EarlyPurge{Age: 8 * day, Transport: "orders", SeenAt: start.Add(day)}
+	for name, test := range map[string]struct {
+		samples []Sample
+		want    EarlyPurge
+	}{
+		"an older record of mail hides nothing": {[]Sample{ordersPurged}, orders},
+		"an older record of mail ends nothing":  {[]Sample{ordersPurged, twoTransports(2, 8, 22)}, orders},
+		"a purge of mail confirms nothing":      {[]Sample{ordersPurged, twoTransports(2, 8, 5, "mail")}, orders},
+		"the lower age replaces the higher":     {[]Sample{twoTransports(0, 7, 9, "mail"), twoTransports(1, 7, 10, "orders")}, orders},
+		"orders recovers":                       {[]Sample{ordersPurged, twoTransports(4, 10, 24)}, EarlyPurge{}},
+		"orders leaves the spec":                {[]Sample{ordersPurged, ordersRemoved}, EarlyPurge{}},
+		"mail is emptied":                       {[]Sample{twoTransports(1, 8, 0, "mail")}, EarlyPurge{}},
+		"mail is emptied and used again":        {[]Sample{twoTransports(2, 9, 1, "mail")}, EarlyPurge{}},
+	} {
+		history := follow(append([]Sample{twoTransports(0, 7, 20)}, test.samples...)...)
+		must.Equal(t, *cmp.Or(history.EarlyPurge, &EarlyPurge{}), test.want, name)
+	}
+}
+
+func TestAdvance_FollowsFirst24TransportsWithKey(t *testing.T) {
+	sample := at(0, nil)
+	for n := range 30 {
+		sample.OldestRecords = append(sample.OldestRecords, Canary{Key{strconv.Itoa(n), "1"}, start})
+	}
+	sample.OldestRecords[0].ID = ""
+	must.EqualList(t, follow(sample).OldestRecords, sample.OldestRecords[1:25])
 }
 
 func TestNeedsSaving_HourlyOrOnFindings(t *testing.T) {
@@ -215,7 +266,7 @@ func TestNeedsSaving_AfterAnHourIfEitherPeriodChanged(t *testing.T) {
 }
 
 func TestPurgeEnded_WhenRetentionCoversItOrNothingConfirmsIt(t *testing.T) {
-	found := &EarlyPurge{Age: 3 * day, SeenAt: start}
+	found := &EarlyPurge{Age: 3 * day, Transport: "orders", SeenAt: start}
 	for name, test := range map[string]struct {
 		elapsed, retention time.Duration
 		want               bool
@@ -224,7 +275,7 @@ func TestPurgeEnded_WhenRetentionCoversItOrNothingConfirmsIt(t *testing.T) {
 		"the retention was lowered": {day, 3 * day, true},
 		"not seen for eight days":   {8*day + time.Second, 7 * day, true},
 	} {
-		sample := Sample{Counters: Counters{Clock: start.Add(test.elapsed)}, Retention: test.retention}
+		sample := Sample{Counters: Counters{Clock: start.Add(test.elapsed)}, Covered: []string{"orders"}, Retention: test.retention}
 		must.Equal(t, purgeEnded(found, sample), test.want, name)
 	}
 }

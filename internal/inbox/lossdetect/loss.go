@@ -1,7 +1,6 @@
 package lossdetect
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -127,12 +126,14 @@ func isContiguousLoss(due, span []Checked) bool {
 }
 
 // mustBePresent reports whether the record's absence would be a loss, that is, not explained by
-// expiry, pruning or a failover.
+// expiry, pruning, a failover or the removal of its transport.
 func mustBePresent(history *History, sample Sample, record Checked) bool {
 	limit := min(sample.Protected, history.Protected)
 	if history.Last.Table != sample.Table || history.Last.Files != sample.Files {
 		// After a long pause, all canaries have left the protected period, but still show an emptied table.
 		limit = max(limit, min(sample.CanaryMaxAge, history.CanaryMaxAge))
+	} else if !slices.Contains(sample.Covered, record.Transport) {
+		return false // The user may delete the records of a transport that has left the spec.
 	}
 	if sample.Clock.Sub(record.Handled)+clockSlack >= limit {
 		return false
@@ -176,18 +177,20 @@ type Cutoff struct {
 	Transports []string
 }
 
-// detectEarlyPurge detects that another client deleted the oldest records of the table, or of one
-// transport, before their retention ended. The finding lasts until records outlive the observed age, or
+// detectEarlyPurge detects that another client deleted the oldest records of a covered transport before
+// their retention ended. The finding lasts until records of that transport outlive the observed age, or
 // for eight days after it was last confirmed.
 func detectEarlyPurge(history *History, sample Sample) *EarlyPurge {
 	found := history.EarlyPurge
 	if found != nil && purgeEnded(found, sample) {
 		found = nil
 	}
-	if age, early := oldestDeletedEarly(history, sample); early && sample.PruningIdle {
-		found = confirmPurge(found, EarlyPurge{Age: age, SeenAt: sample.Clock})
+	for _, oldest := range history.OldestRecords {
+		if age, early := oldestDeletedEarly(history, sample, oldest); early && sample.PruningIdle {
+			found = confirmPurge(found, EarlyPurge{Age: age, Transport: oldest.Transport, SeenAt: sample.Clock})
+		}
 	}
-	for _, seen := range transportPurges(history, sample) {
+	for _, seen := range canaryPurges(history, sample) {
 		found = confirmPurge(found, seen)
 	}
 	return found
@@ -197,25 +200,30 @@ func detectEarlyPurge(history *History, sample Sample) *EarlyPurge {
 func purgeEnded(found *EarlyPurge, sample Sample) bool {
 	coveredByRetention := found.Age >= sample.Retention
 	unconfirmed := sample.Clock.Sub(found.SeenAt) > forgetAfter
-	return coveredByRetention || unconfirmed || outlived(found, sample)
+	removed := !slices.Contains(sample.Covered, found.Transport)
+	return coveredByRetention || unconfirmed || removed || outlived(found, sample)
 }
 
-// confirmPurge merges a new observation with the earlier finding, which may be nil.
+// confirmPurge merges a new observation with the earlier finding, which may be nil. Of two transports, it
+// keeps the one with the lower age, because the renewal deadline follows that age.
 func confirmPurge(found *EarlyPurge, seen EarlyPurge) *EarlyPurge {
-	if found == nil {
+	switch {
+	case found == nil:
 		return &seen
-	}
-	return &EarlyPurge{
-		Age:       min(seen.Age, found.Age),
-		Transport: cmp.Or(seen.Transport, found.Transport),
-		SeenAt:    seen.SeenAt,
+	case found.Transport == seen.Transport:
+		seen.Age = min(seen.Age, found.Age)
+		seen.ByCanaries = seen.ByCanaries || found.ByCanaries
+		return &seen
+	case seen.Age < found.Age:
+		return &seen
+	default:
+		return found
 	}
 }
 
-// transportPurges returns the purges that the canaries show. Symfony collects garbage per transport, so
-// the table's oldest record can survive it. A purge by age takes the oldest canaries of a transport, and
-// leaves a younger one.
-func transportPurges(history *History, sample Sample) []EarlyPurge {
+// canaryPurges returns the purges that the canaries show, even while a Job is active. A purge by age takes
+// the oldest canaries of a transport, and leaves a younger one.
+func canaryPurges(history *History, sample Sample) []EarlyPurge {
 	if causeOf(history, sample) != CauseDeleted {
 		return nil
 	}
@@ -233,7 +241,7 @@ func transportPurges(history *History, sample Sample) []EarlyPurge {
 		}
 		hasSurvivor[transport] = true
 		if handled := newestMissing[transport]; !handled.IsZero() {
-			purges = append(purges, EarlyPurge{Age: sample.Clock.Sub(handled), Transport: transport, SeenAt: sample.Clock})
+			purges = append(purges, EarlyPurge{Age: sample.Clock.Sub(handled), Transport: transport, ByCanaries: true, SeenAt: sample.Clock})
 		}
 	}
 	return purges
@@ -245,39 +253,41 @@ func (p *EarlyPurge) RecoveryAge(retention time.Duration) time.Duration {
 	return min(p.Age+p.Age/4, retention)
 }
 
-// outlived reports whether a record has reached the RecoveryAge.
+// outlived reports whether a record of the purged transport has reached the RecoveryAge.
 func outlived(found *EarlyPurge, sample Sample) bool {
 	limit := sample.Clock.Add(-found.RecoveryAge(sample.Retention))
-	if found.Transport == "" {
-		return sample.Oldest != nil && !sample.Oldest.After(limit)
+	if !found.ByCanaries {
+		oldest, exists := sample.oldestOf(found.Transport)
+		return exists && !oldest.After(limit)
 	}
 	// No canary may get that old, so the finding also ends with the protected period.
 	return sample.Clock.Sub(found.SeenAt) > sample.Protected || slices.ContainsFunc(sample.Check.Checked,
 		func(c Checked) bool { return c.Present && c.Transport == found.Transport && !c.Handled.After(limit) })
 }
 
-// oldestDeletedEarly reports whether the last sample's oldest record was deleted before its retention
-// ended, and returns an upper bound on the age that it reached.
-func oldestDeletedEarly(history *History, sample Sample) (time.Duration, bool) {
-	watermark := history.Oldest
-	if watermark == nil || !sample.Known || history.Last.Table != sample.Table {
+// oldestDeletedEarly reports whether previous, a transport's oldest record in the last sample, was deleted
+// before its retention ended. It returns an upper bound on the age that the record reached.
+func oldestDeletedEarly(history *History, sample Sample, previous Canary) (time.Duration, bool) {
+	if !sample.Known || history.Last.Table != sample.Table {
+		return 0, false
+	}
+	// A transport that was emptied, as in a staging reset, says nothing about the application's retention.
+	oldest, exists := sample.oldestOf(previous.Transport)
+	emptied := !exists || oldest.After(history.Last.Clock) || history.Last.Files != sample.Files
+	if emptied {
 		return 0, false
 	}
 	// A renewal also moves the oldest time forward, but keeps the record.
-	oldestAdvanced := sample.Oldest == nil || sample.Oldest.After(*watermark)
-	if !sample.Check.OldestGone || !oldestAdvanced {
+	gone := slices.Contains(sample.Check.OldestGone, previous.Transport)
+	if !gone || !oldest.After(previous.Handled) {
 		return 0, false
 	}
-	// A table that was emptied, as in a staging reset, says nothing about the application's retention.
-	if sample.Oldest == nil || sample.Oldest.After(history.Last.Clock) || history.Last.Files != sample.Files {
-		return 0, false
-	}
-	age := sample.Clock.Sub(*watermark)
+	age := sample.Clock.Sub(previous.Handled)
 	if age < minPurgeAge || age+clockSlack >= min(history.Retention, sample.Retention) {
 		return 0, false
 	}
 	// A pruning run may have deleted the record.
-	if watermark.Before(sample.Cutoff.Before) {
+	if previous.Handled.Before(sample.Cutoff.Before) {
 		return 0, false
 	}
 	return age, true

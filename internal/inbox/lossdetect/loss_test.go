@@ -11,7 +11,7 @@ import (
 func protectedSample(elapsed time.Duration, checked []Checked, edit func(*Sample)) Sample {
 	return at(elapsed, func(sample *Sample) {
 		sample.Protected = 10 * day
-		sample.Check = CanaryCheck{Known: true, OldestGone: true, Checked: checked, Next: []Canary{{Handled: sample.Clock}}}
+		sample.Check = CanaryCheck{Known: true, OldestGone: []string{"orders"}, Checked: checked, Next: []Canary{{Handled: sample.Clock}}}
 		if edit != nil {
 			edit(sample)
 		}
@@ -23,7 +23,7 @@ func protectedSample(elapsed time.Duration, checked []Checked, edit func(*Sample
 func records(ages ...time.Duration) []Checked {
 	var checked []Checked
 	for _, age := range ages {
-		checked = append(checked, Checked{Handled: start.Add(-age.Abs()), Present: age > 0})
+		checked = append(checked, Checked{Handled: start.Add(-age.Abs()), Present: age > 0, Transport: "orders"})
 	}
 	return checked
 }
@@ -105,6 +105,14 @@ func TestAdvance_RaisedWindowIsNoLoss(t *testing.T) {
 	}
 }
 
+func TestAdvance_CountsCanaryOfRemovedTransportOnlyIfTableWasEmptied(t *testing.T) {
+	before := protectedSample(0, nil, nil)
+	after := protectedSample(time.Hour, ofTransports(records(-day), "removed"), nil)
+	must.Equal(t, follow(before, after).Lost, nil, "after a DELETE")
+	after.Files = 9
+	must.Equal(t, follow(before, after).Lost.Cause, CauseEmptied)
+}
+
 // assertLoss asserts a loss detected an hour after start. The bounds are ages at start.
 func assertLoss(t *testing.T, lost *Loss, wantFrom, wantTo time.Duration) {
 	t.Helper()
@@ -162,7 +170,7 @@ func TestAdvance_DoesNotReportLossAsPurge(t *testing.T) {
 }
 
 func TestAdvance_ReportsLossOfOldestCanariesAsPurge(t *testing.T) {
-	quiet := func(sample *Sample) { oldest(12 * day)(sample); sample.Check.OldestGone = false }
+	quiet := func(sample *Sample) { oldest(12 * day)(sample); sample.Check.OldestGone = nil }
 	orders := func(ages ...time.Duration) []Checked {
 		return ofTransports(records(ages...), "orders", "orders", "orders")
 	}
@@ -170,7 +178,7 @@ func TestAdvance_ReportsLossOfOldestCanariesAsPurge(t *testing.T) {
 		return follow(protectedSample(0, nil, quiet), protectedSample(time.Hour, checked, edit))
 	}
 	history := purged(orders(-9*day, -8*day, day), quiet)
-	must.Equal(t, *history.EarlyPurge, EarlyPurge{Age: 8*day + time.Hour, Transport: "orders", SeenAt: start.Add(time.Hour)})
+	must.Equal(t, *history.EarlyPurge, EarlyPurge{Age: 8*day + time.Hour, Transport: "orders", ByCanaries: true, SeenAt: start.Add(time.Hour)})
 	must.Equal(t, Advance(history, protectedSample(10*day/2, orders(day), quiet)).EarlyPurge != nil, true, "not outlived")
 	must.Equal(t, Advance(history, protectedSample(3*day, orders(8*day), quiet)).EarlyPurge, nil, "outlived")
 	must.Equal(t, Advance(history, protectedSample(3*day, nil, func(s *Sample) { s.Protected = 2 * day })).EarlyPurge, nil, "expired")
@@ -272,7 +280,7 @@ func TestAdvance_DetectsEmptiedTableAfterLongPause(t *testing.T) {
 
 func TestAdvance_EndsPurgeOnlyWithOldCanaryOfSameTransport(t *testing.T) {
 	history := follow(protectedSample(0, nil, nil))
-	history.EarlyPurge = &EarlyPurge{Age: day, Transport: "orders", SeenAt: start}
+	history.EarlyPurge = &EarlyPurge{Age: day, Transport: "orders", ByCanaries: true, SeenAt: start}
 	for name, test := range map[string]struct {
 		checked []Checked
 		ended   bool

@@ -1,6 +1,7 @@
 package lossdetect
 
 import (
+	"slices"
 	"time"
 )
 
@@ -10,18 +11,46 @@ type Ages struct {
 	Known bool
 	// Oldest and Newest are nil if the table is empty or the times are unknown.
 	Oldest, Newest *time.Time
-	// OldestKey is the key of the oldest record. It is zero if the key is too long for the resource's
-	// status or is not valid UTF-8.
-	OldestKey Key
+	// OldestRecords holds the oldest record of each covered transport that has one. The transport with the
+	// newest record comes first. An ID is empty if the resource's status cannot hold the key.
+	OldestRecords []Canary
 }
 
-// Key identifies a record. The zero value means no record.
+// OldestCovered returns the time of the oldest record of the covered transports, or nil.
+func (a Ages) OldestCovered() *time.Time {
+	if len(a.OldestRecords) == 0 {
+		return nil
+	}
+	oldest := slices.MinFunc(a.OldestRecords, func(x, y Canary) int { return x.Handled.Compare(y.Handled) })
+	return &oldest.Handled
+}
+
+// oldestOf returns the time of a covered transport's oldest record, if one is known.
+func (a Ages) oldestOf(transport string) (handled time.Time, found bool) {
+	for _, record := range a.OldestRecords {
+		if record.Transport == transport {
+			return record.Handled, true
+		}
+	}
+	return time.Time{}, false
+}
+
+// maxFollowed limits History.OldestRecords, which is stored in the status.
+const maxFollowed = 24
+
+// followed returns the oldest records that the next sample looks up.
+func (a Ages) followed() []Canary {
+	records := slices.DeleteFunc(slices.Clone(a.OldestRecords), func(record Canary) bool { return record.ID == "" })
+	return records[:min(len(records), maxFollowed)]
+}
+
+// Key identifies a record.
 type Key struct {
 	Transport string `json:"t"`
 	ID        string `json:"id"`
 }
 
-// Canary is a record that must still exist at the next check.
+// Canary is a record that the next check looks up.
 type Canary struct {
 	Key
 	// Handled is the time that the record had when it was chosen.
@@ -34,8 +63,8 @@ type CanaryCheck struct {
 	Known bool
 	// Checked are the previous canaries, in time order.
 	Checked []Checked
-	// OldestGone reports that the record History.OldestKey no longer exists.
-	OldestGone bool
+	// OldestGone lists the transports whose record in History.OldestRecords no longer exists.
+	OldestGone []string
 	// Next are the canaries for the next check.
 	Next []Canary
 }

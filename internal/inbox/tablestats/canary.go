@@ -85,8 +85,8 @@ func choose(candidates []candidate, now time.Time, protected time.Duration) []lo
 type CanaryQuery struct {
 	// Earlier are the canaries that the previous check chose.
 	Earlier []lossdetect.Canary
-	// Oldest is the oldest record of the previous sample, if any.
-	Oldest lossdetect.Key
+	// Oldest are the oldest records of the previous sample, one per transport.
+	Oldest []lossdetect.Canary
 	// Now is the database's time.
 	Now time.Time
 	// Protected is how long a record must be kept. If 0, no canaries are chosen.
@@ -110,13 +110,16 @@ func CheckCanaries(ctx context.Context, on postgres.Beginner, contract dbschema.
 	}
 	check := lossdetect.CanaryCheck{Known: true}
 	err := withIndexScans(ctx, on, postgres.Limits{}, func(tx pgx.Tx) error {
-		checked, err := o.lookUp(ctx, tx, append([]lossdetect.Canary{{Key: query.Oldest}}, query.Earlier...))
+		checked, err := o.lookUp(ctx, tx, slices.Concat(query.Oldest, query.Earlier))
 		if err != nil {
 			return err
 		}
-		hadOldest := query.Oldest != lossdetect.Key{}
-		check.OldestGone = hadOldest && !checked[0].Present
-		check.Checked = checked[1:]
+		for _, oldest := range checked[:len(query.Oldest)] {
+			if !oldest.Present {
+				check.OldestGone = append(check.OldestGone, oldest.Transport)
+			}
+		}
+		check.Checked = checked[len(query.Oldest):]
 		slices.SortStableFunc(check.Checked, func(a, b lossdetect.Checked) int { return a.Handled.Compare(b.Handled) })
 		check.Next, err = o.nextCanaries(ctx, tx, query)
 		return err

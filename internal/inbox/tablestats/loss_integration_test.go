@@ -98,16 +98,16 @@ func (g *steadyTable) sample() *lossdetect.History {
 	if !observed.Exists {
 		g.t.Fatal("the table is gone")
 	}
-	ages := must.Get(ReadAges(g.t.Context(), g.conn, g.contract, observed)).Or(g.t)
+	ages := must.Get(ReadAges(g.t.Context(), g.conn, g.contract, observed, g.transports)).Or(g.t)
 	counters := must.Get(ReadCounters(g.t.Context(), g.conn, g.contract, observed)).Or(g.t)
 	counters.Clock = g.now
 	query := CanaryQuery{Now: g.now, Protected: g.window, Transports: g.transports}
 	if g.history != nil {
-		query.Earlier, query.Oldest = g.history.Canaries, g.history.OldestKey
+		query.Earlier, query.Oldest = g.history.Canaries, g.history.OldestRecords
 	}
 	check := must.Get(CheckCanaries(g.t.Context(), g.conn, g.contract, observed, query)).Or(g.t)
 	g.history = lossdetect.Advance(g.history, lossdetect.Sample{
-		Counters: counters, Ages: ages, Check: check, PruningIdle: true, Cutoff: g.cutoff,
+		Counters: counters, Ages: ages, Covered: g.transports, Check: check, PruningIdle: true, Cutoff: g.cutoff,
 		Retention: g.period, CanaryMaxAge: g.period, Protected: g.window,
 	})
 	if g.history.NeedsSaving(g.saved) {

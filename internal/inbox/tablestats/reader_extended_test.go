@@ -27,7 +27,7 @@ func TestSample_ReadsBoundedPages(t *testing.T) {
 		query.Earlier[0].ID = "missing"
 		pgtest.FlushStatistics(t, w.operator)
 		before := pgtest.Value[int64](t, w.operator, pagesRead)
-		must.Get(ReadAges(t.Context(), w.operator, contract, w.observed())).Or(t)
+		must.Get(ReadAges(t.Context(), w.operator, contract, w.observed(), query.Transports)).Or(t)
 		must.Get(ReadTransports(t.Context(), w.operator, contract, w.observed(), Names{Covered: query.Transports})).Or(t)
 		if check := must.Get(CheckCanaries(t.Context(), w.operator, contract, w.observed(),
 			query)).Or(t); len(check.Checked) != maxCanaries || len(check.Next) != maxCanaries {

@@ -26,7 +26,7 @@ func BenchmarkSample(b *testing.B) {
 	for b.Loop() {
 		check := must.Get(CheckCanaries(b.Context(), conn, contract, observed, query)).Or(b)
 		query.Earlier = check.Next
-		must.Get(ReadAges(b.Context(), conn, contract, observed)).Or(b)
+		must.Get(ReadAges(b.Context(), conn, contract, observed, query.Transports)).Or(b)
 		must.Get(ReadCounters(b.Context(), conn, contract, observed)).Or(b)
 	}
 }

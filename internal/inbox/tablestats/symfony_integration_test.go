@@ -125,17 +125,24 @@ func TestReadAges_IgnoresLeases(t *testing.T) {
 	g := newSteadyTable(t, naiveShape)
 	g.run(fmt.Sprintf("INSERT INTO messenger_inbox VALUES ('%[1]s', 'a', '-infinity'), ('%[1]s', 'b', '2100-01-01')",
 		lease.TransportName))
-	ages := must.Get(ReadAges(t.Context(), g.conn, g.contract, g.observed())).Or(t)
-	must.Equal(t, ages.OldestKey, lossdetect.Key{Transport: "orders", ID: "1"}, "oldest record")
+	ages := must.Get(ReadAges(t.Context(), g.conn, g.contract, g.observed(), []string{"orders"})).Or(t)
+	must.Equal(t, ages.OldestRecords[0].Key, lossdetect.Key{Transport: "orders", ID: "1"}, "oldest record")
 	must.Equal(t, g.now.Sub(*ages.Oldest), steadyPeriod, "age of the oldest record")
 	must.Equal(t, g.now.Sub(*ages.Newest), 10*time.Minute, "age of the newest record")
 }
 
-func TestReadAgesOf_IgnoresOtherTransports(t *testing.T) {
-	g := newSteadyTable(t, naiveShape)
-	g.run("INSERT INTO messenger_inbox VALUES ('removed', 'a', '2000-01-01')")
-	ages := must.Get(ReadAgesOf(t.Context(), g.conn, g.contract, g.observed(), []string{"orders"})).Or(t)
-	must.Equal(t, g.now.Sub(*ages.Oldest), steadyPeriod, "age of the oldest record")
+func TestReadAges_ListsOldestRecordsOfCoveredTransportsByLastUse(t *testing.T) {
+	w := watch(t, table+`; INSERT INTO messenger_inbox VALUES ('removed', 'a', '2000-01-01'), ('odd', 'b', 'infinity'),
+		('mail', 'c', '2001-01-01'), ('orders', 'd', '2002-01-01'), ('orders', 'e', '2004-01-01'), ('long', repeat('€', 190), '2003-01-01')`)
+	covered := []string{"long", "mail", "odd", "orders", "unused"}
+	ages := must.Get(ReadAges(t.Context(), w.operator, contract, w.observed(), covered)).Or(t)
+	var records []string
+	for _, record := range ages.OldestRecords {
+		records = append(records, fmt.Sprintf("%s/%s/%d", record.Transport, record.ID, record.Handled.UTC().Year()))
+	}
+	must.EqualList(t, records, []string{"orders/d/2002", "long//2003", "mail/c/2001"})
+	must.Equal(t, ages.OldestCovered().UTC().Year(), 2001)
+	must.Equal(t, ages.Oldest.UTC().Year(), 2000)
 }
 
 func TestReadTransports_RenewalIsNoWorkerActivity(t *testing.T) {

@@ -85,14 +85,14 @@ func (w *watched) observed() dbschema.Observed {
 // sample adds a sample to the history.
 func (w *watched) sample() *lossdetect.History {
 	w.t.Helper()
-	ages := must.Get(ReadAges(w.t.Context(), w.operator, contract, w.observed())).Or(w.t)
+	ages := must.Get(ReadAges(w.t.Context(), w.operator, contract, w.observed(), declared)).Or(w.t)
 	var query CanaryQuery
 	if w.history != nil {
-		query.Oldest = w.history.OldestKey
+		query.Oldest = w.history.OldestRecords
 	}
 	check := must.Get(CheckCanaries(w.t.Context(), w.operator, contract, w.observed(), query)).Or(w.t)
 	w.history = lossdetect.Advance(w.history, lossdetect.Sample{
-		Counters: w.counters(), Ages: ages, Check: check, PruningIdle: true, Retention: 14 * day, CanaryMaxAge: 14 * day,
+		Counters: w.counters(), Ages: ages, Covered: declared, Check: check, PruningIdle: true, Retention: 14 * day, CanaryMaxAge: 14 * day,
 	})
 	return w.history
 }
@@ -200,7 +200,7 @@ func TestReadAges_RequiresUsableIndex(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := watch(t, test.statements)
-			ages := must.Get(ReadAges(t.Context(), w.operator, contract, w.observed())).Or(t)
+			ages := must.Get(ReadAges(t.Context(), w.operator, contract, w.observed(), declared)).Or(t)
 			if ages.Known != test.known || (ages.Oldest != nil) != test.known {
 				t.Errorf("ages = %+v, want them known: %t", ages, test.known)
 			}
