@@ -151,6 +151,7 @@ var (
 	}}
 	suspendAndReplace = action{"suspend, and install under another name", func(s *installation) {
 		s.configure(s.active, settings{suspend: true})
+		s.active.suspendedUnused = s.lastRuns[s.active.key()].IsZero()
 		s.paused = append(s.paused, s.active)
 		s.active = s.install(s.active.kind, s.unusedName(), settings{})
 	}}

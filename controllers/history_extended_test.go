@@ -13,7 +13,7 @@ import (
 )
 
 // fixedHistorySeeds are the seeds of make test-all. Add the seed of every failure that a random run finds.
-var fixedHistorySeeds = []uint64{1, 2, 3, 4, 5, 6}
+var fixedHistorySeeds = []uint64{1, 2, 3, 4, 5, 6, 111}
 
 // If either of these environment variables is set, consecutive seeds replace the fixed seeds.
 const (
@@ -40,6 +40,9 @@ func TestHistory_ScriptedLeavesNoTrace(t *testing.T) {
 		"cron has a typo":                  {setup: setup{first: byCron}, actions: []action{waitDays(2), typoAndRevert}},
 		"a resource has a typo":            {setup: setup{first: byOperator}, actions: []action{waitDays(2), typoAndRevert}},
 		"cron has a typo in its first run": {setup: setup{first: byCron}, actions: []action{typoAndRevert}},
+		"transports change beside a suspended resource": {
+			setup: setup{first: byOperator}, actions: []action{waitDays(1), suspendAndReplace, removeTransport, addTransport},
+		},
 		"cron gains and loses a transport": {
 			setup: setup{first: byCron}, actions: []action{waitDays(1), addTransport, waitDays(2), removeTransport},
 		},

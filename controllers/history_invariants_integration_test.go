@@ -14,6 +14,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/inbox/audit"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/internal/run/runner"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -70,8 +71,7 @@ const settlingDays = 10
 // unless that is zero.
 func (s *installation) leavesNoTrace(later action) {
 	s.t.Helper()
-	if s.server != nil {
-		// Nothing supersedes a lease with a Redis queue, so a suspended writer delays deletion until it is deleted.
+	if slices.ContainsFunc(s.paused, s.delaysDeletion) {
 		deletePaused.play(s)
 	}
 	s.passDays(settlingDays)
@@ -94,6 +94,13 @@ func (s *installation) leavesNoTrace(later action) {
 		s.followAdvice()
 	}
 	s.behavesLike(fresh.later, fmt.Sprintf("after %q", later.name))
+}
+
+// delaysDeletion reports whether a paused writer delays deletion until it is deleted, as documented. Nothing
+// supersedes a lease with a Redis queue, or a lease that has never scanned and has other transports than ours.
+func (s *installation) delaysDeletion(paused *writer) bool {
+	sameTransports := slices.Equal(policy.CoveredTransports(&paused.spec), policy.CoveredTransports(&s.active.spec))
+	return paused.server != nil || paused.suspendedUnused && !sameTransports
 }
 
 // behavior is what a user sees of the active writer after its run.

@@ -51,6 +51,8 @@ type writer struct {
 	spec v1alpha1.MessagingInboxSpec
 	// resource is nil for cron.
 	resource *v1alpha1.MessagingInbox
+	// suspendedUnused is true if the writer was suspended for good before its first run.
+	suspendedUnused bool
 	// lastRun is the result of the last inbox prune or Job. A Job has no output.
 	lastRun commandResult
 }
