@@ -46,7 +46,7 @@ type reporter func(at messenger.Position, format string, args ...any)
 func Rules() []*Rule {
 	return []*Rule{
 		databaseNotPostgreSQL, fileNotRead, valueInvalid, manifestNotCompared, valueUnknown,
-		retentionsDiffer, manifestDiffers, periodExceedsRetention,
+		retentionsDiffer, manifestDiffers, periodExceedsRetention, periodBetweenRetentions,
 		inboxAbsent, identityStampsOff, transactionMissing, transactionNotFound, otherBusWithoutTransaction,
 		inboxMiddlewareMisplaced, inboxOnAnotherConnection, workInTwoDatabases, connectionUnknown,
 		batchHandler, dispatchAfterCurrentBus, codeNotSearched,

@@ -190,7 +190,7 @@ func TestRun_WarnsOfPeriodThatNoTransportReaches(t *testing.T) {
 		"seven days":        {"", warning},
 		"a second less":     {orders("inbox: {retention: 2591999}"), warning},
 		"as long":           {orders("inbox: {retention: 2592000}"), ""},
-		"another transport": {mail(year), ""},
+		"another transport": {mail("inbox: {retention: 2592000}"), ""},
 		"another table":     {mail("inbox: {retention: 31536000, table_name: other}"), warning},
 	} {
 		config := load(t, test.override)
@@ -200,6 +200,21 @@ func TestRun_WarnsOfPeriodThatNoTransportReaches(t *testing.T) {
 		must.Equal(t, ids(report), test.want, name)
 		must.Equal(t, report.Count(Error), 0, name)
 	}
+}
+
+func TestRun_WarnsOfImportedPeriodAfterRetentionWasRaised(t *testing.T) {
+	mail := transports("mail: {dsn: 'amqp://h/%2f/mail', inbox: true}")
+	resource := imported(t, load(t, orders("inbox: {retention: 2592000}"), mail), "shop")
+	report := must.Get(Run(load(t, orders(year), mail), []*v1alpha1.MessagingInbox{resource}, nil)).Or(t)
+	must.Equal(t, ids(report), "period-between-retentions")
+	must.Contain(t, report.String(), `"orders" keeps records for 8760h (365d), but they are pruned after 720h (30d)`)
+}
+
+func TestRun_AcceptsPeriodOfKeptTransport(t *testing.T) {
+	resource := imported(t, load(t, transports("mail: {dsn: 'amqp://h/%2f/mail', "+year+"}")), "shop")
+	resource.Annotations = map[string]string{"messaginginbox.dev/keep": "mail"}
+	report := must.Get(Run(load(t), []*v1alpha1.MessagingInbox{resource}, nil)).Or(t)
+	must.Equal(t, ids(report), "")
 }
 
 func TestRun_FailsIfManifestCannotBeCompared(t *testing.T) {

@@ -1,6 +1,7 @@
 package lint
 
 import (
+	"slices"
 	"time"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
@@ -107,12 +108,43 @@ var periodExceedsRetention = &Rule{
 	check: func(s *subject, report reporter) {
 		for _, spec := range s.specs {
 			retentions, known := importer.RetentionsOf(s.Configuration, spec.inbox)
-			if !known || spec.Retention.Period == nil {
+			if !known || spec.Retention.Period == nil || s.keepsRemovedTransport(spec) {
 				continue
 			}
 			longest := retentions.Longest
 			if period := policy.Period(spec.MessagingInboxSpec); period > longest.Duration {
 				report(longest.Value.At, "%q keeps records for %s, but spec.retention.period is %s",
+					longest.Transport, display.WithDays(longest.Duration), display.WithDays(period))
+			}
+		}
+	},
+}
+
+// keepsRemovedTransport reports whether the spec covers a transport that the configuration lacks. The period
+// may be meant for that transport's records.
+func (s *subject) keepsRemovedTransport(spec inboxSpec) bool {
+	return slices.ContainsFunc(policy.CoveredTransports(spec.MessagingInboxSpec), func(name string) bool {
+		return s.Transport(name) == nil
+	})
+}
+
+// periodBetweenRetentions finds a period that import wrote before the longest retention was raised. Import
+// writes no period at or below the shortest retention, so such a period is the user's choice.
+var periodBetweenRetentions = &Rule{
+	ID:       "period-between-retentions",
+	Severity: Warning,
+	Summary:  "The retentions differ and the manifest's period is below the longest, so it may be out of date.",
+	Fix:      "Give each transport the same retention. If they must differ, set spec.retention.period to the longest.",
+	check: func(s *subject, report reporter) {
+		for _, spec := range s.specs {
+			retentions, known := importer.RetentionsOf(s.Configuration, spec.inbox)
+			if !known || spec.Retention.Period == nil {
+				continue
+			}
+			period := policy.Period(spec.MessagingInboxSpec)
+			longest := retentions.Longest
+			if retentions.Shortest.Duration < period && period < longest.Duration {
+				report(longest.Value.At, "%q keeps records for %s, but they are pruned after %s",
 					longest.Transport, display.WithDays(longest.Duration), display.WithDays(period))
 			}
 		}
