@@ -98,6 +98,7 @@ func Show(inbox *v1alpha1.MessagingInbox, options Options) string {
 	v.row("Name:", inbox.Namespace+"/"+inbox.Name)
 	v.coloredRow("Status:", v.readiness(inbox, headlineConcerns(inbox)))
 	v.retention(status.Retention)
+	v.longPeriod(&inbox.Spec)
 	if t := status.Table; t != nil {
 		v.row("Table:", estimatedRows(t.Rows)+", "+size(t.Bytes)+v.clause("oldest record", t.OldestRecord))
 	}
@@ -175,6 +176,15 @@ func (v *view) retention(status *v1alpha1.RetentionStatus) {
 	v.row("Retention:", Ages(status))
 	for _, other := range status.OtherLeases {
 		v.row("Other lease:", other.ID+", required "+length(other.Retention)+v.clause("expires", &other.Expires))
+	}
+}
+
+// longPeriod says that some records never reach the period. RetentionSafe says so too, but it is True, so
+// only the wide view has its message.
+func (v *view) longPeriod(spec *v1alpha1.MessagingInboxSpec) {
+	application := spec.Retention.ApplicationPeriod.Duration()
+	if policy.Period(spec) > application {
+		v.row("", "Symfony deletes records after "+display.WithDays(application)+" on at least one transport.")
 	}
 }
 

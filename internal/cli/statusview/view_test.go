@@ -63,6 +63,15 @@ func TestShow_WideAddsHealthyMessages(t *testing.T) {
 	must.Contain(t, Show(read(t), Options{Now: now, Wide: true}), "RetentionSafe: The retention is sufficient.")
 }
 
+func TestShow_SaysThatSymfonyDeletesBeforePeriod(t *testing.T) {
+	inbox := read(t)
+	must.Succeed(t, yaml.Unmarshal([]byte("{applicationPeriod: 7d, period: 30d}"), &inbox.Spec.Retention))
+	must.Contain(t, Show(inbox, Options{Now: now}), "Symfony deletes records after 168h (7d) on at least one transport.")
+
+	inbox.Spec.Retention.ApplicationPeriod = "30d"
+	compare(t, "ready", Show(inbox, Options{Now: now}))
+}
+
 func TestShowAndList_ReportReadiness(t *testing.T) {
 	type inbox = v1alpha1.MessagingInbox
 	ago := func(minutes time.Duration) *metav1.Time { return &metav1.Time{Time: now.Add(-minutes * time.Minute)} }
