@@ -115,11 +115,11 @@ func (r Resolver) settings(values map[string]string, key string) (postgres.Setti
 }
 
 // contradictsName reports whether a Secret's database contradicts spec.database.name. It does not if the
-// spec references several database Secrets or keys, because the field may be meant for another of them.
+// spec references several database Secrets, because the field may be meant for another of them.
 func (r Resolver) contradictsName(database string) bool {
 	differs := r.Spec.Name != "" && string(r.Spec.Name) != database
 	hasOtherSecret := slices.ContainsFunc(rolesOf(&r.Spec), func(role *v1alpha1.SecretKeyReference) bool {
-		return role != nil && *role != r.Spec.SecretRef
+		return role != nil && role.Name != r.Spec.SecretRef.Name
 	})
 	return differs && !hasOtherSecret
 }

@@ -79,7 +79,7 @@ func TestDatabase_RefusesContradictingName(t *testing.T) {
 		"URL":               {spec{Name: "app"}, "Secret db: " + refused},
 		"separate keys":     {spec{Name: "app", SecretRef: reference{Name: "keys"}}, "Secret keys: " + refused},
 		"same Secret twice": {spec{Name: "app", PruningSecretRef: &reference{Name: "db"}}, refused},
-		"another key":       {spec{Name: "app", PruningSecretRef: &reference{Name: "db", Key: "pruner"}}, accepted},
+		"explicit key":      {spec{Name: "app", PruningSecretRef: &reference{Name: "db", Key: "url"}}, refused},
 		"migration Secret":  {spec{Name: "app", MigrationSecretRef: &reference{Name: "owner"}}, accepted},
 		"handler Secret":    {spec{Name: "app", HandlerSecretRefs: []reference{{Name: "worker"}}}, accepted},
 	} {
