@@ -94,7 +94,7 @@ const (
 	// Coverage and optional checks.
 	ReasonNothingProtected      = "NothingProtected"
 	ReasonUnprotectedTransports = "UnprotectedTransports"
-	ReasonUncoveredRecords      = "UncoveredRecords" // the table has records of transports without a window
+	ReasonUncoveredRecords      = "UncoveredRecords" // the table has recent records of transports without a window
 	ReasonNoRecords             = "NoRecords"
 	ReasonBusinessKeyMissing    = "BusinessKeyMissing"
 	ReasonProbeFailed           = "ProbeFailed"

@@ -41,7 +41,8 @@ type DatabaseSpec struct {
 	// +kubebuilder:validation:Pattern=`^([A-Za-z0-9._-]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?$`
 	Host string `json:"host,omitempty"`
 
-	// name is the database, for Secrets that name none.
+	// name is the database, for Secrets that name none. If all roles use one Secret and it names a
+	// database, the two must match.
 	// +optional
 	Name Identifier `json:"name,omitempty"`
 

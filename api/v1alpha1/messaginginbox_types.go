@@ -121,7 +121,7 @@ type MessagingInboxSpec struct {
 type RetentionSpec struct {
 	// period for which a record is kept, counted from handled_at. If unset, records are pruned 6h (at
 	// most a quarter) before applicationPeriod, but never while they are required. Set a shorter period to
-	// keep the table small, once every failure queue is declared.
+	// keep the table small, once every failure queue is declared and inbox lint -f runs in every deployment.
 	// +optional
 	Period *Duration `json:"period,omitempty"`
 	// marginPercent is added to the required window before the period is compared with it. Default: 10.

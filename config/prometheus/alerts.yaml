@@ -221,7 +221,7 @@ spec:
       annotations:
         summary: Inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} has records of an undeclared transport.
         description: >-
-          For over a day, the table has had records of a transport that is not in spec.transports. The operator never
+          For over a day, the table has had recent records of a transport that is not in spec.transports. The operator never
           prunes them, and does not check that they are kept long enough.
           For the transport's name, run:
           kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }}

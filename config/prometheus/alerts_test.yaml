@@ -489,7 +489,7 @@ tests:
       exp_annotations:
         summary: Inbox shop/orders has records of an undeclared transport.
         description: >-
-          For over a day, the table has had records of a transport that is not in spec.transports. The operator never
+          For over a day, the table has had recent records of a transport that is not in spec.transports. The operator never
           prunes them, and does not check that they are kept long enough.
           For the transport's name, run:
           kubectl inbox status -n shop orders

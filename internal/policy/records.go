@@ -260,7 +260,7 @@ func neverPruned(spec *v1alpha1.MessagingInboxSpec, uncovered []v1alpha1.Uncover
 	}
 	return joinSentences(
 		describe(undeclared, ". If a transport is in use, declare it in spec.transports with inbox: true. "+
-			"For a removed one, this warning ends 7 days after its last record was written, or renewed for a waiting message."),
+			"If it was removed, this warning ends after 7 days in which no record is written, or renewed for a waiting message."),
 		// Do not advise inbox: true. If Symfony's inbox is off, the audit would take a missing record for evidence.
 		describe(disabled, ", because inbox is false."))
 }

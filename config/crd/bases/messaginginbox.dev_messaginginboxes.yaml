@@ -233,7 +233,9 @@ spec:
                     - message: must refer to a Secret; put the URL in that Secret
                       rule: '!self.name.contains(''/'') && (!has(self.key) || !self.key.contains(''/''))'
                   name:
-                    description: name is the database, for Secrets that name none.
+                    description: |-
+                      name is the database, for Secrets that name none. If all roles use one Secret and it names a
+                      database, the two must match.
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -598,7 +600,7 @@ spec:
                     description: |-
                       period for which a record is kept, counted from handled_at. If unset, records are pruned 6h (at
                       most a quarter) before applicationPeriod, but never while they are required. Set a shorter period to
-                      keep the table small, once every failure queue is declared.
+                      keep the table small, once every failure queue is declared and inbox lint -f runs in every deployment.
                     maxLength: 40
                     type: string
                     x-kubernetes-validations:

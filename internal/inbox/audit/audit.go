@@ -124,7 +124,7 @@ type Report struct {
 	WithoutID int64 `json:"withoutID"`
 	// OldFailedWithoutID counts those of them that failed over 7 days ago. They do not show that a
 	// sender still omits ids, so they do not set AtRisk.
-	OldFailedWithoutID int64 `json:"oldFailedWithoutId"`
+	OldFailedWithoutID int64 `json:"oldFailedWithoutID"`
 	// Unreadable counts the messages whose id could not be read.
 	Unreadable int64 `json:"unreadable"`
 	// Problems say why the audit is incomplete.

@@ -69,7 +69,7 @@ type evidence struct {
 func evaluate(m queuescan.Message, e evidence) Finding {
 	unknown := func(reason string) Finding { return Finding{Verdict: Unknown, Reason: reason} }
 	sent := idTime(m.ID)
-	// If all recent records are younger than the last scan, the inbox may have been off in between.
+	// A scan shows that the inbox was on only if a recent record predates the scan.
 	scanShowsInboxOn := e.renewed && e.oldest.Sub(e.lastScan) < clockSkew
 	switch {
 	case m.Unreadable:
@@ -103,8 +103,8 @@ func evaluate(m queuescan.Message, e evidence) Finding {
 			"so the transport was idle, or its inbox was off or emptied.")
 	// Both kinds of evidence need this. After a restore, old records survive although newer ones are gone.
 	case sent.Sub(e.completeSince) <= clockSkew:
-		return unknown("The message dates from before renewal began, or from before a gap in renewal, a loss or a restore, " +
-			"or from a time when the transport was idle or its inbox was off. Its record may be missing.")
+		return unknown("The message was sent before renewal began, or before a break in the records, so its record may be missing. " +
+			"A gap in renewal, a loss, a restore and an idle transport each count as a break.")
 	}
 	return Finding{Verdict: NotHandled}
 }

@@ -147,12 +147,12 @@ func (t Table) AdvanceScan(ctx context.Context, db postgres.Beginner, id, scope 
 	})
 }
 
-// oldest returns the time of each transport's oldest record after a time. It uses a savepoint and ignores
-// errors, such as a timeout for lack of an index: a missing time only makes verdicts more cautious.
-func (t Table) oldest(ctx context.Context, tx pgx.Tx, transports []string, after time.Time) map[string]time.Time {
+// oldest returns the time of each transport's oldest record that is newer than cutoff. It uses a savepoint
+// and ignores errors, such as a timeout for lack of an index: a missing time only makes verdicts more cautious.
+func (t Table) oldest(ctx context.Context, tx pgx.Tx, transports []string, cutoff time.Time) map[string]time.Time {
 	found := map[string]time.Time{}
 	_ = pgx.BeginFunc(ctx, tx, func(savepoint pgx.Tx) error {
-		rows, err := savepoint.Query(ctx, t.sql(selectOldest), transports, after.UTC()) //nolint:rowserrcheck // ForEachRow checks it
+		rows, err := savepoint.Query(ctx, t.sql(selectOldest), transports, cutoff.UTC()) //nolint:rowserrcheck // ForEachRow checks it
 		if err != nil {
 			return err
 		}

@@ -53,7 +53,7 @@ type History struct {
 	// Oldest is the time of the oldest record in the last sample, or nil if there is no known
 	// record.
 	Oldest *time.Time `json:"oldest,omitzero"`
-	// OldestRecords holds the oldest record of up to 24 covered transports: those with the newest records.
+	// OldestRecords holds the oldest record of each of the 24 most recently used covered transports.
 	OldestRecords []Canary `json:"oldestRecords,omitempty"`
 	// Retention, CanaryMaxAge and Protected are copied from the last sample.
 	Retention    time.Duration `json:"retention,omitzero"`

@@ -141,7 +141,8 @@ const newestOrRenewed = `SELECT name::text, at FROM unnest($1::text[]) AS name, 
 // newestOfOthers returns Transports.NewestOfOthers.
 func (o orderedReader) newestOfOthers(ctx context.Context, tx pgx.Tx, found Transports) (map[string]time.Time, error) {
 	newest := map[string]time.Time{}
-	// Old times end a warning, which would hide a busy transport that the list lacks.
+	// An incomplete list gets no times. Otherwise all listed transports could become idle and end the
+	// warning, while an unlisted transport is active.
 	isComplete := found.All && len(found.Others) < maxNames
 	if !o.hasTransportIndex || !isComplete {
 		return newest, nil

@@ -252,7 +252,7 @@ func (r *Result) importSchemaPolicy() {
 	switch migrations := r.config.Doctrine.Migrations; {
 	case migrations == nil:
 		r.note("The operator or inbox migrate creates the inbox table. If the application uses Doctrine migrations, " +
-			"pass --project or set spec.schema.policy to Observe.")
+			"pass --project or set spec.schema.policy to Verify.")
 	case *migrations:
 		r.shared.set("schema.policy", string(v1alpha1.SchemaPolicyVerify), "", nil)
 		r.note("The application uses Doctrine migrations, so spec.schema.policy is Verify. " +
