@@ -104,7 +104,7 @@ func evaluate(m queuescan.Message, e evidence) Finding {
 	// Both kinds of evidence need this. After a restore, old records survive although newer ones are gone.
 	case sent.Sub(e.completeSince) <= clockSkew:
 		return unknown("The message was sent before renewal began, or before a break in the records, so its record may be missing. " +
-			"A gap in renewal, a loss, a restore and an idle transport each count as a break.")
+			"The cause can be an idle transport, a gap in renewal, a loss or a restore.")
 	}
 	return Finding{Verdict: NotHandled}
 }
