@@ -24,6 +24,7 @@ func TestCheck_SaysWhenSymfonyDeletesFirst(t *testing.T) {
 		},
 	} {
 		inboxes := must.Get(readManifests([]string{shopSample})).Or(t)
+		inboxes[0].Spec.Retention.ApplicationPeriod = "168h"
 		edit(&inboxes[0].Spec)
 		safe := meta.FindStatusCondition(checkAll(t.Context(), inboxes, nil)[0].Conditions, v1alpha1.ConditionRetentionSafe)
 		_, got, _ := strings.Cut(safe.Message, "Symfony deletes records first, inside a handler. ")

@@ -189,7 +189,7 @@ func TestCoverage_NamesUndeclaredTransports(t *testing.T) {
 	const transports = "transports: [{name: orders, type: amqp}, {name: failed, type: doctrine, inbox: false}"
 	forgotten := []v1alpha1.UncoveredTransport{{Name: "audit\n"}, {Name: "failed"}, {Name: "orders"}}
 	mustBe(t, coverageOf(declared(t, transports+"]"), forgotten), metav1.ConditionFalse, v1alpha1.ReasonUncoveredRecords,
-		`Records of "audit\n" are never pruned. If a transport is in use, declare it`, "ends 7 days after", "or renewed",
+		`Records of "audit\n" are never pruned. If a transport is in use, declare it`, "ends after 7 days", "or renewed",
 		`Records of "failed" are never pruned, because inbox is false.`)
 	mustBe(t, coverageOf(declared(t, transports+"]"), forgotten[2:]), metav1.ConditionFalse, v1alpha1.ReasonUnprotectedTransports)
 	mustBe(t, coverageOf(declared(t, "transports: [{name: orders, type: amqp}]"), forgotten[2:]), metav1.ConditionTrue,
