@@ -74,7 +74,8 @@ type JobSpec struct {
 	// +listMapKey=name
 	// +kubebuilder:validation:MaxItems=16
 	ImagePullSecrets []corev1.LocalObjectReference `json:"imagePullSecrets,omitempty"`
-	// podLabels are added to the pod. They cannot replace the operator's own labels.
+	// podLabels are added to the Job and its pod. Of the operator's own labels, they can replace only
+	// app.kubernetes.io/name.
 	// +optional
 	PodLabels map[string]string `json:"podLabels,omitempty"`
 	// podAnnotations are added to the pod.

@@ -46,6 +46,10 @@ const (
 	// labelInbox holds the resource's UID, because its name can be too long for a label value.
 	labelInbox   = "messaginginbox.dev/inbox-uid"
 	labelPurpose = "messaginginbox.dev/purpose"
+	// labelInboxName is for kubectl logs -l. It holds the resource's name, which may be truncated.
+	labelInboxName = "messaginginbox.dev/inbox"
+	// labelAppName is required by many admission policies. podLabels can replace it.
+	labelAppName = "app.kubernetes.io/name"
 	// annotationGeneration holds the resource's generation at the time the Job was created.
 	annotationGeneration = "messaginginbox.dev/generation"
 	// annotationTemplate holds a digest of the Template. Pod specs cannot be compared instead,
@@ -58,12 +62,17 @@ const (
 	ContainerName = "inbox"
 	// MigrationTTL is how long a finished migration Job is kept.
 	MigrationTTL = 10 * time.Minute
+	// maxLabelLength is the limit of a label value, in bytes.
+	maxLabelLength = 63
 	// backoffLimit is the number of pod retries after an error, such as a database restart.
 	backoffLimit = 2
 	// connectWait is how long a pod retries its first connection, for example while a mesh proxy starts.
 	connectWait = 30 * time.Second
 	// deadlineSlack extends a Job's deadline for scheduling, image pulls and retry delays.
 	deadlineSlack = 10 * time.Minute
+	// imageGroup is the image's group ID, repeated for admission policies. It is set on the container,
+	// because a runtime may refuse a pod that has a group but no user, and OpenShift assigns the user.
+	imageGroup = 65532
 )
 
 // Template holds the settings that Jobs inherit from the manager.
@@ -123,7 +132,7 @@ func (t Template) newJob(
 	return &batchv1.Job{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: inbox.Namespace,
-			Labels:    jobLabels(inbox, purpose),
+			Labels:    jobLabels(inbox, purpose, settings.PodLabels),
 			Annotations: map[string]string{
 				annotationGeneration: strconv.FormatInt(inbox.Generation, 10),
 				annotationTemplate:   t.digest(),
@@ -136,7 +145,7 @@ func (t Template) newJob(
 			PodFailurePolicy:      podFailurePolicy(),
 			Template: corev1.PodTemplateSpec{
 				ObjectMeta: metav1.ObjectMeta{
-					Labels:      labels.Merge(settings.PodLabels, jobLabels(inbox, purpose)),
+					Labels:      jobLabels(inbox, purpose, settings.PodLabels),
 					Annotations: settings.PodAnnotations,
 				},
 				Spec: t.podSpec(settings, config),
@@ -145,17 +154,28 @@ func (t Template) newJob(
 	}
 }
 
-func jobLabels(inbox *v1alpha1.MessagingInbox, purpose Purpose) map[string]string {
+// jobLabels returns the labels of both a Job and its pod, because admission policies check both.
+func jobLabels(inbox *v1alpha1.MessagingInbox, purpose Purpose, podLabels map[string]string) map[string]string {
+	all := map[string]string{labelAppName: ManagedBy}
+	maps.Copy(all, podLabels)
+	maps.Copy(all, selectorLabels(inbox, purpose))
+	name := inbox.Name[:min(len(inbox.Name), maxLabelLength)]
+	all[labelInboxName] = strings.TrimRight(name, "-.") // a value must end in a letter or digit
+	return all
+}
+
+// selectorLabels returns the labels by which a resource's Jobs are listed. An additional label would
+// hide the Jobs that an earlier version created.
+func selectorLabels(inbox *v1alpha1.MessagingInbox, purpose Purpose) map[string]string {
 	return map[string]string{LabelManagedBy: ManagedBy, labelInbox: string(inbox.UID), labelPurpose: string(purpose)}
 }
 
 // jobName returns a name that fits in a label value. The start of the UID distinguishes truncated
 // names, and a recreated resource from its predecessor.
 func jobName(inbox *v1alpha1.MessagingInbox, purpose Purpose, suffix any) string {
-	const limit = 63
 	tail := fmt.Sprintf("-%s-%.6s-%v", purpose, inbox.UID, suffix)
 	name := strings.ReplaceAll(inbox.Name, ".", "-")
-	return name[:min(len(name), limit-len(tail))] + tail
+	return name[:min(len(name), maxLabelLength-len(tail))] + tail
 }
 
 // appArmorAnnotation can turn AppArmor off, which the restricted Pod Security Standard forbids.
@@ -228,6 +248,7 @@ func (t Template) podSpec(spec v1alpha1.JobSpec, config runconfig.Config) corev1
 			Env:             memoryEnv(resources),
 			VolumeMounts:    []corev1.VolumeMount{{Name: secretsVolumeName, MountPath: runconfig.SecretsDir, ReadOnly: true}},
 			SecurityContext: &corev1.SecurityContext{
+				RunAsGroup:               new(int64(imageGroup)),
 				AllowPrivilegeEscalation: new(false),
 				ReadOnlyRootFilesystem:   new(true),
 				Capabilities:             &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},

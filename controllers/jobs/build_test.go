@@ -11,6 +11,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/validation"
 	"sigs.k8s.io/yaml"
 
@@ -105,6 +106,58 @@ func TestTemplate_AppliesToAllJobs(t *testing.T) {
 		must.Equal(t, pod.Labels["mesh"], "disabled")
 		must.Equal(t, pod.Labels[LabelManagedBy], ManagedBy)
 	}
+}
+
+func TestTemplate_EverySettingReachesPod(t *testing.T) {
+	plain := Template{}.Prune(testInbox(), emptyRun).Spec.Template
+	for field, value := range reflect.ValueOf(parseJobSpec(t, everySetting)).Fields() {
+		must.Equal(t, value.IsZero(), false, field.Name, "is missing from everySetting")
+		inbox := testInbox()
+		reflect.ValueOf(&inbox.Spec.Pruning.Job).Elem().FieldByIndex(field.Index).Set(value)
+		declared := Template{}.Prune(inbox, emptyRun).Spec.Template
+		must.Equal(t, reflect.DeepEqual(declared, plain), false, field.Name, "is ignored")
+		inherited := Template{Defaults: inbox.Spec.Pruning.Job}.Prune(testInbox(), emptyRun).Spec.Template
+		must.Equal(t, reflect.DeepEqual(inherited, declared), true, field.Name, "has the same effect as a default")
+	}
+}
+
+func TestTemplate_LabelsJobAndPod(t *testing.T) {
+	defaults := labels.Set{
+		"app.kubernetes.io/managed-by": "messaging-inbox-operator",
+		"app.kubernetes.io/name":       "messaging-inbox-operator",
+		"messaginginbox.dev/inbox":     "orders",
+		"messaginginbox.dev/inbox-uid": "0a1b2c3d-4e5f",
+		"messaginginbox.dev/purpose":   "prune",
+	}
+	for podLabels, changed := range map[string]labels.Set{
+		"{}":                                   nil,
+		"{cost-center: shop}":                  {"cost-center": "shop"},
+		"{app.kubernetes.io/name: shop}":       {"app.kubernetes.io/name": "shop"},
+		"{app.kubernetes.io/managed-by: Helm}": nil,
+		"{messaginginbox.dev/inbox: other}":    nil,
+	} {
+		inbox := testInbox()
+		inbox.Spec.Pruning.Job = parseJobSpec(t, "podLabels: "+podLabels)
+		job := Template{}.Prune(inbox, emptyRun)
+		want := labels.Merge(defaults, changed).String()
+		must.Equal(t, labels.Set(job.Labels).String(), want, "Job with", podLabels)
+		must.Equal(t, labels.Set(job.Spec.Template.Labels).String(), want, "pod with", podLabels)
+	}
+}
+
+func TestTemplate_ShortensNameLabel(t *testing.T) {
+	start := strings.Repeat("a", 61)
+	for end, want := range map[string]string{"bc": "bc", "bcd": "bc", "b.c": "b", "--b": ""} {
+		inbox := testInbox()
+		inbox.Name = start + end
+		must.Equal(t, Template{}.Prune(inbox, emptyRun).Labels["messaginginbox.dev/inbox"], start+want)
+	}
+}
+
+func TestTemplate_SetsGroupButNoUser(t *testing.T) {
+	pod := Template{}.Prune(testInbox(), emptyRun).Spec.Template.Spec
+	must.Contain(t, string(must.Get(yaml.Marshal(pod.Containers[0])).Or(t)), "runAsGroup: 65532")
+	must.Equal(t, strings.Count(string(must.Get(yaml.Marshal(pod)).Or(t)), "runAsUser"), 0, "runAsUser fields")
 }
 
 func TestTemplate_SpecOverridesDefaults(t *testing.T) {

@@ -118,8 +118,8 @@ func (r *Run) NotStarted(now time.Time) string {
 		if hadPods || now.Sub(job.CreationTimestamp.Time) < StartGrace {
 			return ""
 		}
-		return fmt.Sprintf("Job %[1]s has no pod, usually because of a ResourceQuota, an admission policy or a missing "+
-			"ServiceAccount. Run kubectl -n %[2]s describe job %[1]s; for a quota, lower spec.pruning.job.resources.", job.Name, job.Namespace)
+		return fmt.Sprintf("Job %[1]s has no pod, usually because of a ResourceQuota, a LimitRange, an admission policy "+
+			"or a missing ServiceAccount. Run kubectl -n %[2]s describe job %[1]s to see the cause.", job.Name, job.Namespace)
 	}
 	pod := &r.pods[0]
 	if container := mainState(pod); container.Running != nil || container.Terminated != nil || pod.Status.Phase == corev1.PodFailed {

@@ -52,7 +52,7 @@ func TestNotStarted_ReportsCauseAfterGracePeriod(t *testing.T) {
 		grace time.Duration
 		want  string
 	}{
-		"no pod":        {runWith(), StartGrace, "has no pod"},
+		"no pod":        {runWith(), StartGrace, "has no pod, usually because of a ResourceQuota, a LimitRange"},
 		"unschedulable": {runWith(unschedulable), SlowStartGrace, "(Unschedulable: 0/1 nodes)"},
 		"slow pull":     {waiting("ContainerCreating", ""), SlowStartGrace, "(ContainerCreating)"},
 		"failed pull":   {waiting("ErrImagePull", "not\nfound"), StartGrace, "(ErrImagePull: not found)"},

@@ -43,7 +43,7 @@ type Tracker struct {
 // List returns the cached Jobs with the given purpose, ordered by their numbers.
 func (t Tracker) List(ctx context.Context, purpose Purpose) ([]batchv1.Job, error) {
 	var list batchv1.JobList
-	err := t.Client.List(ctx, &list, client.InNamespace(t.Inbox.Namespace), client.MatchingLabels(jobLabels(t.Inbox, purpose)))
+	err := t.Client.List(ctx, &list, client.InNamespace(t.Inbox.Namespace), client.MatchingLabels(selectorLabels(t.Inbox, purpose)))
 	if err != nil {
 		return nil, fmt.Errorf("listing the %s Jobs: %w", purpose, err)
 	}

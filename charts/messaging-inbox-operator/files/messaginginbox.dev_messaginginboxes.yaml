@@ -364,8 +364,9 @@ spec:
                       podLabels:
                         additionalProperties:
                           type: string
-                        description: podLabels are added to the pod. They cannot replace
-                          the operator's own labels.
+                        description: |-
+                          podLabels are added to the Job and its pod. Of the operator's own labels, they can replace only
+                          app.kubernetes.io/name.
                         type: object
                       resources:
                         description: |-
