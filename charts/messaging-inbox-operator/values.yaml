@@ -3,7 +3,7 @@
 image:
   # Image name without a tag.
   repository: messaging-inbox-operator
-  # Defaults to the chart's appVersion.
+  # Defaults to the chart's appVersion. It may end in a digest (v1@sha256:...) if digest is empty.
   tag: ""
   # A digest (sha256:...) takes precedence over the tag.
   digest: ""
@@ -11,6 +11,10 @@ image:
 # Pull Secrets for the manager, such as [{name: registry}]. Jobs run in each resource's namespace
 # and use jobDefaults.imagePullSecrets instead.
 imagePullSecrets: []
+
+# Labels of every object of the chart, the manager's pods, and the Jobs and their pods, such as
+# {cost-center: platform}.
+commonLabels: {}
 
 # Defaults for spec.pruning.job of every MessagingInbox. For example:
 #   tolerations: [{key: batch, operator: Exists}]
@@ -89,6 +93,19 @@ resources:
     memory: 128Mi
 # GOMEMLIMIT. Keep it about 20% below resources.limits.memory.
 goMemoryLimit: 104MiB
+
+# Security contexts of the manager's pod and container. Set a key to null to remove it.
+podSecurityContext:
+  runAsNonRoot: true
+  seccompProfile:
+    type: RuntimeDefault
+securityContext:
+  # The image's group, repeated for admission policies. OpenShift assigns runAsUser.
+  runAsGroup: 65532
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities:
+    drop: [ALL]
 
 podAnnotations: {}
 podLabels: {}

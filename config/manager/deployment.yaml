@@ -87,6 +87,8 @@ spec:
           limits:
             memory: 128Mi
         securityContext:
+          # The image's group, repeated for admission policies. OpenShift assigns runAsUser.
+          runAsGroup: 65532
           allowPrivilegeEscalation: false
           readOnlyRootFilesystem: true
           capabilities:

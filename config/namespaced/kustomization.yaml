@@ -1,5 +1,6 @@
 # Installs the operator for a single namespace, without cluster-wide privileges. An administrator
-# must install ../api first. Set `namespace` below to the team's namespace.
+# must first install ../api and grant two permissions in that namespace: see "Single namespace" in
+# docs/getting-started/install.md. Set `namespace` below to the team's namespace.
 #
 # Metrics are disabled, because authenticating scrapes needs cluster-wide privileges. To enable
 # them, add ../components/plain-metrics, or bind system:auth-delegator to the manager's

@@ -4,8 +4,11 @@ package chart
 
 import (
 	"cmp"
+	"maps"
 	"os"
 	"path/filepath"
+	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -16,6 +19,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/yaml"
 
+	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -87,6 +91,9 @@ func objects(t *testing.T, manifest string) map[string]string {
 	return found
 }
 
+// helmMetadata matches the annotation and the labels that only the chart sets.
+var helmMetadata = regexp.MustCompile(`(?m)^ +(helm\.sh/resource-policy|app\.kubernetes\.io/(instance|version)): .*\n`)
+
 func TestChart_MatchesKustomize(t *testing.T) {
 	for _, test := range []struct {
 		name, values, base string
@@ -136,8 +143,7 @@ func TestChart_MatchesKustomize(t *testing.T) {
 				delete(want, name)
 			}
 			manifest := must.Get(helmTemplate(t, target, test.values)).Or(t)
-			// Ignore the Helm-specific annotation.
-			got := objects(t, strings.Replace(manifest, "    helm.sh/resource-policy: keep\n", "", 1))
+			got := objects(t, helmMetadata.ReplaceAllString(manifest, ""))
 			if diff := gocmp.Diff(want, got); diff != "" {
 				t.Errorf("objects differ (-kustomize +chart):\n%s", diff)
 			}
@@ -185,6 +191,8 @@ func TestValues_RejectsInvalid(t *testing.T) {
 		"{extraArgs: [denied-cidrs=::1/128]}":                "extraArgs",
 		"{jobDefaults: {toleration: []}}":                    "jobDefaults",
 		"{goMemoryLimit: 104Mi}":                             "goMemoryLimit",
+		"{image: {tag: v1@latest}}":                          "tag",
+		"{commonLabels: {app.kubernetes.io/component: a}}":   "commonLabels",
 		"{shards: [a, a]}":                                   "shards",
 		// Alerts cannot fire without metrics.
 		"{metrics: {enabled: false, alerts: {enabled: true}}}":           "metrics.enabled=true",
@@ -207,6 +215,8 @@ extraEnv: [{name: HTTPS_PROXY, value: "http://proxy:3128"}, {name: GOGC, value: 
 extraVolumes: [{name: certificate, secret: {secretName: inbox-metrics-tls}}]
 extraVolumeMounts: [{name: certificate, mountPath: /etc/metrics, readOnly: true}]
 goMemoryLimit: 200MiB
+podSecurityContext: {fsGroup: 2000}
+securityContext: {runAsGroup: 3000}
 podAnnotations: {note: "yes"}
 podLabels: {team: platform}
 nodeSelector: {disk: ssd}
@@ -223,7 +233,7 @@ metrics:
 	image := "example.org/inbox:v1@sha256:" + strings.Repeat("a", 64)
 	must.Contain(t, found["Deployment messaging-inbox-manager"],
 		"image: "+image, "- name: registry", "- --denied-cidrs=169.254.0.0/16", "- --allowed-hosts=*.example.org",
-		"name: HTTPS_PROXY", "value: 200MiB",
+		"name: HTTPS_PROXY", "value: 200MiB", "fsGroup: 2000", "runAsGroup: 3000", "readOnlyRootFilesystem: true",
 		`'--job-defaults={"podAnnotations":{"note":"a: b #c"},"tolerations":[{"key":"batch","operator":"Exists"}]}'`,
 		"secretName: inbox-metrics-tls", "mountPath: /etc/metrics",
 		`note: "yes"`, "team: platform", "disk: ssd", "key: infra", "nodeAffinity", "priorityClassName: system-cluster-critical")
@@ -236,6 +246,61 @@ metrics:
 	if strings.Contains(manifest, namespace) {
 		t.Errorf("the namespace %s is still in the manifest", namespace)
 	}
+}
+
+func TestValues_AcceptsDigestInTag(t *testing.T) {
+	digest := "sha256:" + strings.Repeat("a", 64)
+	found := objects(t, must.Get(helmTemplate(t, namespace, "{jobAdmission: {enabled: true}, image: {tag: v1@"+digest+"}}")).Or(t))
+	image := "messaging-inbox-operator:v1@" + digest
+	must.Contain(t, found["Deployment messaging-inbox-manager"], "image: "+image+"\n")
+	must.Contain(t, found["ValidatingAdmissionPolicy messaging-inbox-job-admission"], `"`+image+`"`)
+	must.Get(helmTemplate(t, namespace, "image: {tag: v1@"+digest+", digest: "+digest+"}")).Fails(t, "remove image.digest")
+}
+
+func TestChart_LabelsEverythingButSelectors(t *testing.T) {
+	found := objects(t, must.Get(helmTemplate(t, namespace, `
+commonLabels: {cost-center: "42", team: platform}
+podLabels: {team: manager}
+jobDefaults: {podLabels: {team: jobs}}
+replicas: 2
+shards: [a]
+networkPolicy: {enabled: true}
+jobAdmission: {enabled: true}
+secrets: {clusterWide: false}
+metrics: {serviceMonitor: {enabled: true}, alerts: {enabled: true}}
+`)).Or(t))
+	want := labels.Set{"cost-center": "42", "team": "platform", "app.kubernetes.io/instance": "inbox", "app.kubernetes.io/version": "dev"}
+	for name, text := range found {
+		var object struct {
+			Metadata metav1.ObjectMeta
+			Spec     struct{ Selector, PodSelector any }
+		}
+		must.Succeed(t, yaml.Unmarshal([]byte(text), &object))
+		selectors := string(must.Get(yaml.Marshal(object.Spec)).Or(t))
+		for key, value := range want {
+			must.Equal(t, object.Metadata.Labels[key], value, name, key)
+			must.Equal(t, strings.Contains(selectors, key), false, name, "selects by", key)
+		}
+	}
+
+	var manager appsv1.Deployment
+	must.Succeed(t, yaml.Unmarshal([]byte(found["Deployment messaging-inbox-manager"]), &manager))
+	pod := manager.Spec.Template
+	must.Equal(t, labels.Set(pod.Labels).String(), labels.Merge(manager.Labels, labels.Set{"team": "manager"}).String())
+	must.Contain(t, strings.Join(pod.Spec.Containers[0].Args, " "), `--job-defaults={"podLabels":{"cost-center":"42","team":"jobs"}}`)
+}
+
+func TestSchema_ListsEveryJobSetting(t *testing.T) {
+	type schema struct{ Properties map[string]any }
+	var values struct{ Properties struct{ JobDefaults schema } }
+	must.Succeed(t, yaml.Unmarshal(must.Get(os.ReadFile(filepath.Join(chartDir, "values.schema.json"))).Or(t), &values))
+	want := []string{"locked", "priorityClassName"} // only the defaults have these
+	for field := range reflect.TypeFor[v1alpha1.JobSpec]().Fields() {
+		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+		want = append(want, name)
+	}
+	slices.Sort(want)
+	must.EqualList(t, slices.Sorted(maps.Keys(values.Properties.JobDefaults.Properties)), want)
 }
 
 // A leader in another namespace must not hide an outage of this operator.
@@ -259,7 +324,7 @@ func TestAlerts_ExpectLeaderOfEachShard(t *testing.T) {
 
 func TestValues_TreatsNullAsUnset(t *testing.T) {
 	const monitored = "{enabled: true, labels: }"
-	const nulls = "{podAnnotations: , podLabels: , tolerations: , extraArgs: , " +
+	const nulls = "{podAnnotations: , podLabels: , commonLabels: , jobDefaults: , tolerations: , extraArgs: , " +
 		"metrics: {serviceMonitor: " + monitored + ", alerts: " + monitored + "}}"
 	found := objects(t, must.Get(helmTemplate(t, namespace, nulls)).Or(t))
 	defaults := objects(t, must.Get(helmTemplate(t, namespace, "")).Or(t))
@@ -267,9 +332,10 @@ func TestValues_TreatsNullAsUnset(t *testing.T) {
 }
 
 // OpenShift assigns user IDs per namespace and rejects pods that set their own.
-func TestManifests_OmitRunAsUser(t *testing.T) {
+func TestManifests_SetGroupButNoUser(t *testing.T) {
 	for _, manifest := range []string{buildOverlay(t, "default"), must.Get(helmTemplate(t, namespace, "")).Or(t)} {
 		must.Equal(t, strings.Count(manifest, "runAsNonRoot: true"), 1, "runAsNonRoot fields")
+		must.Equal(t, strings.Count(manifest, "runAsGroup: 65532"), 1, "runAsGroup fields")
 		must.Equal(t, strings.Count(manifest, "runAsUser"), 0, "runAsUser fields")
 	}
 }
@@ -290,12 +356,13 @@ func TestReadme_DocumentsEveryValue(t *testing.T) {
 	}
 }
 
-// valuePaths returns the dotted path of every value. It does not descend into resources.
+// valuePaths returns the dotted path of every value. It does not descend into Kubernetes' own types.
 func valuePaths(prefix string, tree map[string]any) []string {
 	var names []string
 	for key, value := range tree {
 		inner, ok := value.(map[string]any)
-		if !ok || len(inner) == 0 || key == "resources" {
+		kubernetesType := slices.Contains([]string{"resources", "podSecurityContext", "securityContext"}, key)
+		if !ok || len(inner) == 0 || kubernetesType {
 			names = append(names, prefix+key)
 			continue
 		}

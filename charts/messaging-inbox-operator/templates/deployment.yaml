@@ -1,4 +1,5 @@
 {{- $metrics := include "metrics" . -}}
+{{- $labels := merge (include "manager.labels" . | fromYaml) (include "labels" . | fromYaml) -}}
 {{- range $shard := prepend (.Values.shards | default list) "" }}
 {{- with $ }}
 ---
@@ -8,7 +9,7 @@ metadata:
   name: messaging-inbox-manager{{ with $shard }}-{{ . }}{{ end }}
   namespace: {{ .Release.Namespace }}
   labels:
-    {{- include "manager.labels" . | nindent 4 }}
+    {{- toYaml $labels | nindent 4 }}
 spec:
   replicas: {{ .Values.replicas }}
   selector:
@@ -24,12 +25,9 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "manager.labels" . | nindent 8 }}
+        {{- toYaml (mergeOverwrite (deepCopy $labels) (.Values.podLabels | default dict)) | nindent 8 }}
         {{- with $shard }}
         messaginginbox.dev/shard: {{ quote . }}
-        {{- end }}
-        {{- with .Values.podLabels }}
-        {{- toYaml . | nindent 8 }}
         {{- end }}
       annotations:
         {{- $annotations := dict "kubectl.kubernetes.io/default-container" "manager" }}
@@ -57,9 +55,7 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
       securityContext:
-        runAsNonRoot: true
-        seccompProfile:
-          type: RuntimeDefault
+        {{- toYaml .Values.podSecurityContext | nindent 8 }}
       topologySpreadConstraints:
       - maxSkew: 1
         topologyKey: kubernetes.io/hostname
@@ -82,8 +78,8 @@ spec:
         {{- if not (or .Values.secrets.clusterWide .Values.namespaced) }}
         - --watch-secrets=false
         {{- end }}
-        {{- with .Values.jobDefaults }}
-        - {{ printf "--job-defaults=%s" (toJson .) | toYaml }}
+        {{- with include "job.defaults" . }}
+        - {{ printf "--job-defaults=%s" . | toYaml }}
         {{- end }}
         {{- range .Values.extraArgs }}
         - {{ toYaml . }}
@@ -125,10 +121,7 @@ spec:
         resources:
           {{- toYaml .Values.resources | nindent 10 }}
         securityContext:
-          allowPrivilegeEscalation: false
-          readOnlyRootFilesystem: true
-          capabilities:
-            drop: [ALL]
+          {{- toYaml .Values.securityContext | nindent 10 }}
         {{- with .Values.extraVolumeMounts }}
         volumeMounts:
         {{- toYaml . | nindent 8 }}
@@ -146,6 +139,7 @@ kind: PodDisruptionBudget
 metadata:
   name: messaging-inbox-manager
   namespace: {{ .Release.Namespace }}
+  labels: {{- include "labels" . | nindent 4 }}
 spec:
   maxUnavailable: 1
   selector:
@@ -159,6 +153,7 @@ kind: NetworkPolicy
 metadata:
   name: messaging-inbox-manager
   namespace: {{ .Release.Namespace }}
+  labels: {{- include "labels" . | nindent 4 }}
 spec:
   podSelector:
     matchLabels:

@@ -1,5 +1,5 @@
 {{- $metrics := include "metrics" . -}}
-{{- $labels := dict "app.kubernetes.io/name" "messaging-inbox-operator" -}}
+{{- $labels := include "labels" . | fromYaml -}}
 {{- if and (not $metrics) (or .Values.metrics.serviceMonitor.enabled .Values.metrics.alerts.enabled) }}
 {{- fail "serviceMonitor and alerts require metrics.enabled=true and, if namespaced, metrics.secure=false" }}
 {{- end }}
@@ -10,7 +10,7 @@ metadata:
   name: messaging-inbox-metrics
   namespace: {{ .Release.Namespace }}
   labels:
-    app.kubernetes.io/name: messaging-inbox-operator
+    {{- toYaml $labels | nindent 4 }}
     app.kubernetes.io/component: metrics
 spec:
   selector:
@@ -28,7 +28,7 @@ kind: ClusterRole
 metadata:
   name: messaging-inbox-metrics-auth
   labels:
-    app.kubernetes.io/name: messaging-inbox-operator
+    {{- toYaml $labels | nindent 4 }}
 rules:
 - apiGroups: [authentication.k8s.io]
   resources: [tokenreviews]
@@ -42,7 +42,7 @@ kind: ClusterRoleBinding
 metadata:
   name: messaging-inbox-metrics-auth
   labels:
-    app.kubernetes.io/name: messaging-inbox-operator
+    {{- toYaml $labels | nindent 4 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -55,7 +55,7 @@ kind: ClusterRole
 metadata:
   name: messaging-inbox-metrics-reader
   labels:
-    app.kubernetes.io/name: messaging-inbox-operator
+    {{- toYaml $labels | nindent 4 }}
 rules:
 - nonResourceURLs: [/metrics]
   verbs: [get]

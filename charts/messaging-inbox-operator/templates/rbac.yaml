@@ -1,4 +1,4 @@
-{{- $labels := dict "app.kubernetes.io/name" "messaging-inbox-operator" -}}
+{{- $labels := include "labels" . | fromYaml -}}
 {{- $everySecret := or .Values.secrets.clusterWide .Values.namespaced -}}
 apiVersion: v1
 kind: ServiceAccount
@@ -68,6 +68,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: messaging-inbox-secret-reader
+  labels: {{- toYaml $labels | nindent 4 }}
 rules:
 - apiGroups: [""]
   resources: [secrets]

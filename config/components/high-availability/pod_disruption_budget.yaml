@@ -3,6 +3,8 @@ kind: PodDisruptionBudget
 metadata:
   name: messaging-inbox-manager
   namespace: messaging-inbox-system
+  labels:
+    app.kubernetes.io/name: messaging-inbox-operator
 spec:
   maxUnavailable: 1
   selector:

@@ -2,6 +2,8 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: messaging-inbox-job-admission
+  labels:
+    app.kubernetes.io/name: messaging-inbox-operator
 spec:
   failurePolicy: Fail
   # matchConstraints is atomic. Omitting its defaults causes server-side apply conflicts.
@@ -70,6 +72,8 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: messaging-inbox-job-admission
+  labels:
+    app.kubernetes.io/name: messaging-inbox-operator
 spec:
   policyName: messaging-inbox-job-admission
   validationActions: [Deny]

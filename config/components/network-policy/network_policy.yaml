@@ -6,6 +6,8 @@ kind: NetworkPolicy
 metadata:
   name: messaging-inbox-manager
   namespace: messaging-inbox-system
+  labels:
+    app.kubernetes.io/name: messaging-inbox-operator
 spec:
   podSelector:
     matchLabels:
