@@ -269,7 +269,10 @@ jobAdmission: {enabled: true}
 secrets: {clusterWide: false}
 metrics: {serviceMonitor: {enabled: true}, alerts: {enabled: true}}
 `)).Or(t))
-	want := labels.Set{"cost-center": "42", "team": "platform", "app.kubernetes.io/instance": "inbox", "app.kubernetes.io/version": "dev"}
+	want := labels.Set{
+		"cost-center": "42", "team": "platform",
+		"app.kubernetes.io/instance": "inbox", "app.kubernetes.io/version": "dev",
+	}
 	for name, text := range found {
 		var object struct {
 			Metadata metav1.ObjectMeta

@@ -44,6 +44,8 @@ var coveredBy = map[string]string{
 	"pg_restore --data-only":                   "TestPrune_ResumesAfterRestore",
 	"kubectl create configmap inbox":           "TestCronJob_RunsAsDocumented",
 	"kubectl apply --server-side -k dist/shop": "TestInstall_Namespaced",
+	"kubectl -n shop create role":              "TestInstall_Namespaced",
+	"kubectl -n shop logs -l":                  "TestHelm_AdoptsUpgradesAndUninstalls",
 	"kubectl delete -f dist/install.yaml":      "TestTutorial_RunsAsDocumented",
 }
 
