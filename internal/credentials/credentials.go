@@ -82,8 +82,11 @@ func (r Resolver) Database(role *v1alpha1.SecretKeyReference) (*postgres.Config,
 	if err != nil {
 		return nil, err
 	}
-	config, err := postgres.NewConfig(settings,
-		postgres.Options{Dialer: r.Dialer, MinSSLMode: r.Spec.SSLMode, CA: access.CA, Client: access.Client})
+	options := postgres.Options{Dialer: r.Dialer, MinSSLMode: r.Spec.SSLMode, CA: access.CA, Client: access.Client}
+	if urlOf(values, role.Key) == "" {
+		options.PasswordPlace = `the key "password" of Secret ` + role.Name
+	}
+	config, err := postgres.NewConfig(settings, options)
 	return config, r.wrap(role.Name, err)
 }
 

@@ -172,3 +172,43 @@ func TestResolver_SeparatesNamespaces(t *testing.T) {
 	must.Get(probe.Probe(t.Context(), must.Get(shop.Target(queue, "")).Or(t))).Fails(t, "has no stream")
 	must.Get(probe.Probe(t.Context(), must.Get(other.Target(queue, "")).Or(t))).Fails(t, "cannot be resolved")
 }
+
+func TestDatabase_SaysWhereMissingPasswordBelongs(t *testing.T) {
+	server := pgtest.Run(t, pgtest.Options{HBA: []string{"host all trusted 127.0.0.1/32 trust", "host all all 127.0.0.1/32 scram-sha-256"}})
+	pgtest.ExecuteAt(t, server.URL("postgres"), "CREATE ROLE shop LOGIN PASSWORD 'hunter2'", "CREATE ROLE trusted LOGIN")
+	host := "127.0.0.1:" + strconv.Itoa(server.Port())
+	spec := v1alpha1.DatabaseSpec{SecretRef: reference{Name: "db"}, Host: host, Name: "postgres"}
+	for want, secret := range map[string]map[string]string{
+		`no password was found: put it in the key "password" of Secret db`: {"username": "shop", "POSTGRES_PASSWORD": "hunter2"},
+
+		"no password was found: put it in the URL": {"url": "postgresql://shop@" + host, "password": "hunter2"},
+		"wrong password":     {"username": "shop", "password": "hunter3"},
+		"trusted postgres f": {"username": "trusted"},
+	} {
+		must.Contain(t, login(t, secrets{"db": secret}.resolver(spec), nil), want)
+	}
+}
+
+func TestResolver_SaysThatOperatorConnectsFromOwnPods(t *testing.T) {
+	failures := func(host string) []string {
+		r := secrets{
+			"db":     {"url": "postgresql://shop@" + host + ":1/app"},
+			"broker": {"url": "http://" + host + ":1"},
+		}.resolver(v1alpha1.DatabaseSpec{SecretRef: reference{Name: "db"}})
+		queue := Queue{Type: redelivery.AMQP, Observe: v1alpha1.ObserveSpec{SecretRef: &reference{Name: "broker"}}}
+		_, err := probe.Probe(t.Context(), must.Get(r.Target(queue, "")).Or(t))
+		return []string{login(t, r, nil), fmt.Sprint(err)}
+	}
+	for _, message := range failures("127.0.0.1") {
+		must.Equal(t, strings.Contains(message, "pods"), false, "the CLI mentions pods: "+message)
+	}
+
+	dnstest.Use(t, egress.Policy{}, map[string]string{"server.shop.svc.cluster.local": "127.0.0.1"})
+	for _, message := range failures("127.0.0.1") {
+		must.Contain(t, message, "connects from its own pods", "CronJob that has the sidecar")
+		must.Equal(t, strings.Contains(message, "firewall"), false, message)
+	}
+	for _, message := range failures("server") {
+		must.Contain(t, message, "connects from its own pods", "network policies must admit the manager and its Jobs")
+	}
+}

@@ -42,6 +42,22 @@ func Use(policy Policy) { current.Store(&policy) }
 // Current is the process's policy.
 func Current() Policy { return *current.Load() }
 
+// UnreachableAdvice returns the next step for a host, without a port, that does not answer. Outside the
+// operator's pods, that is the general advice. Inside them, a URL can fail that works for the application.
+func (p Policy) UnreachableAdvice(host, general string) string {
+	address, err := netip.ParseAddr(host)
+	isLoopback := err == nil && address.IsLoopback()
+	switch {
+	case len(p.Search) == 0:
+		return general
+	case isLoopback, host == "localhost":
+		return "the operator connects from its own pods, which lack the application's sidecars: " +
+			"use the host name of a Service, or run inbox prune in a CronJob that has the sidecar"
+	default:
+		return general + ". The operator connects from its own pods, so network policies must admit the manager and its Jobs"
+	}
+}
+
 // RefusedError means that the policy forbids an address.
 type RefusedError struct {
 	// Host is the name or address that was checked.

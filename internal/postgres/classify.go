@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -69,12 +70,24 @@ func Classify(err error) errclass.Failure {
 // unexpandedVariable matches ${NAME}, ${NAME:-default}, $(NAME), and $SOME_NAME if it is the whole text.
 var unexpandedVariable = regexp.MustCompile(`\$\{\w+[^}]*\}|\$\(\w+\)|^\$[A-Z]+_[A-Z0-9_]+$`)
 
-// classifyConnect is classifyLogin, but names the connection timeout if it has expired, and points out
-// a part of the URL that looks like a variable. The message omits its name, which can be part of the password.
+// classifyConnect is classifyLogin, but adds what the configuration shows: an expired connection timeout,
+// advice for the host, a missing password, and a part of the URL that looks like a variable. The message
+// omits the variable's name, which can be part of the password.
 func classifyConnect(err *ConnectError) errclass.Failure {
 	failure := classifyLogin(err.cause)
 	if err.timeout > 0 && strings.HasPrefix(failure.Message, noAnswer) {
 		failure.Message = fmt.Sprintf("%s (the connection timeout is %s): %s", noAnswer, display.Duration(err.timeout), noAnswerAdvice)
+	}
+	for _, advice := range []string{noAnswerAdvice, noConnectionAdvice} {
+		if fact, found := strings.CutSuffix(failure.Message, advice); found {
+			failure.Message = fact + egress.Current().UnreachableAdvice(err.config.settings["host"], advice)
+		}
+	}
+	// Only the server knows whether the role needs a password, so a missing one is no error before the login.
+	state, isWrongPassword := strings.CutPrefix(failure.Message, states["28P01"].Message)
+	if isWrongPassword && err.config.settings["password"] == "" {
+		place := cmp.Or(err.config.options.PasswordPlace, "the URL")
+		failure.Message = "the server requires a password, but no password was found: put it in " + place + state
 	}
 	isRejected := failure.Reason == errclass.ReasonAuthenticationFailed
 	hasVariable := func(setting string) bool { return unexpandedVariable.MatchString(err.config.settings[setting]) }
@@ -152,10 +165,11 @@ func classifyTLS(err error) (errclass.Failure, bool) {
 	return waitingOnUser(errclass.ReasonTLSFailed, message), true
 }
 
-// The parts of the message for a timeout.
+// The parts of the messages for a timeout and for a failed connection.
 const (
-	noAnswer       = "no answer in time"
-	noAnswerAdvice = "check the host, port, server load, and any firewall or pooler"
+	noAnswer           = "no answer in time"
+	noAnswerAdvice     = "check the host, port, server load, and any firewall or pooler"
+	noConnectionAdvice = "check the host, port and any firewall, and that the server is running"
 )
 
 func classifyNetwork(err error) errclass.Failure {
@@ -173,8 +187,7 @@ func classifyNetwork(err error) errclass.Failure {
 	case timedOut(err):
 		return unreachable(noAnswer + ": " + noAnswerAdvice)
 	case errors.As(err, &network):
-		return unreachable("cannot reach the server (" + display.Printable(rootCause(err)) +
-			"): check the host, port and any firewall, and that the server is running")
+		return unreachable("cannot reach the server (" + display.Printable(rootCause(err)) + "): " + noConnectionAdvice)
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, net.ErrClosed),
 		errors.Is(err, pgconn.ErrConnClosed):
 		return unreachable("the connection was lost: if this persists, check the logs of the server and any proxy")

@@ -32,6 +32,8 @@ type Options struct {
 	CA *tlscert.CABundle
 	// Client replaces sslcert and sslkey, and implies at least sslmode=require.
 	Client *tlscert.ClientCertificate
+	// PasswordPlace is where an error message says that a missing password belongs. The default is "the URL".
+	PasswordPlace string
 }
 
 // Config is a parsed connection target. It contains the password but never shows it: String and

@@ -31,20 +31,26 @@ func (t Target) isManagementURL() bool {
 	return t.Type == redelivery.AMQP && (t.dsn.Scheme == "http" || t.dsn.Scheme == "https")
 }
 
-// newAMQPProbe locates the queues. For a DSN, it assumes that the management API listens on the same
-// host at the default port.
-func newAMQPProbe(t Target) *amqpProbe {
-	p := &amqpProbe{target: t, virtualHost: t.dsn.VirtualHost(), queues: t.dsn.Queues()}
-	host := (&url.URL{Host: t.dsn.Host}).Hostname()
+// managementAddress returns the scheme, host and port of RabbitMQ's management API. For a DSN, it assumes
+// that the API listens on the same host at the default port.
+func (t Target) managementAddress() string {
 	switch {
 	case t.isManagementURL():
-		p.endpoint = t.Broker() + strings.TrimSuffix(t.dsn.Path, "/")
+		return t.Broker()
+	case t.dsn.Scheme == "amqps":
+		return "https://" + net.JoinHostPort(t.hostname(), cmp.Or(t.managementPort, "15671"))
+	default:
+		return "http://" + net.JoinHostPort(t.hostname(), cmp.Or(t.managementPort, "15672"))
+	}
+}
+
+// newAMQPProbe locates the queues.
+func newAMQPProbe(t Target) *amqpProbe {
+	p := &amqpProbe{target: t, endpoint: t.managementAddress(), virtualHost: t.dsn.VirtualHost(), queues: t.dsn.Queues()}
+	if t.isManagementURL() {
+		p.endpoint += strings.TrimSuffix(t.dsn.Path, "/")
 		p.virtualHost = t.option("vhost", "/")
 		p.queues = []string{"messages"}
-	case t.dsn.Scheme == "amqps":
-		p.endpoint = "https://" + net.JoinHostPort(host, cmp.Or(t.managementPort, "15671"))
-	default:
-		p.endpoint = "http://" + net.JoinHostPort(host, cmp.Or(t.managementPort, "15672"))
 	}
 	if t.Place.Queue != "" {
 		p.queues = []string{t.Place.Queue}
@@ -85,7 +91,7 @@ func (p *amqpProbe) readQueue(ctx context.Context, name string) error {
 	case queue.Ready == nil: // unknown, which is not the same as empty
 		return failed(ReasonUnexpectedError,
 			"%s reports no message count for the queue %s: if this persists, turn off management.disable_stats "+
-				"and management_agent.disable_metrics_collector", p.target.Broker(), name)
+				"and management_agent.disable_metrics_collector", p.target.dialed(), name)
 	case queue.HeadTimestamp != nil:
 		p.seen.UpdateOldest(time.Unix(*queue.HeadTimestamp, 0))
 	case *queue.Ready > 0:
@@ -148,7 +154,7 @@ func (p *amqpProbe) get(ctx context.Context, queue string, into any) error {
 }
 
 func (p *amqpProbe) explain(status int, body []byte, queue string) error {
-	switch broker := p.target.Broker(); {
+	switch broker := p.target.dialed(); {
 	case status == http.StatusNotFound:
 		return failed(ReasonQueueNotFound,
 			"%s has no virtual host %s, or the queue %s is not in it: check the URL's vhost and observe.queue",

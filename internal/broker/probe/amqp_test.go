@@ -1,8 +1,12 @@
 package probe
 
 import (
+	"context"
+	"net"
+	"net/http"
 	"reflect"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -33,6 +37,17 @@ func TestAMQP_DerivesManagementURLFromDSN(t *testing.T) {
 		p := newAMQPProbe(target)
 		must.EqualList(t, []string{p.endpoint, p.virtualHost, strings.Join(p.queues, ",")},
 			[]string{want.endpoint, want.virtualHost, want.queues}, dsn)
+	}
+}
+
+func TestAMQP_FailureNamesDialedAddress(t *testing.T) {
+	target := must.Get(NewTarget("orders", redelivery.AMQP, "amqp://app:hunter2@rabbit:5672/shop", Place{})).Or(t)
+	for _, cause := range []error{
+		&net.OpError{Op: "dial", Err: syscall.ECONNREFUSED},
+		context.DeadlineExceeded,
+		newAMQPProbe(target).explain(http.StatusUnauthorized, nil, "orders"),
+	} {
+		must.Fail(t, Explain(target, cause), "the management API at http://rabbit:15672")
 	}
 }
 

@@ -66,7 +66,8 @@ func explainNetwork(target Target, err error) *queuestate.Failure {
 		refused    *egress.RefusedError
 		response   *egress.ResponseError
 	)
-	where := target.Broker()
+	advice := func(general string) string { return egress.Current().UnreachableAdvice(target.hostname(), general) }
+	where := target.dialed()
 	if errors.As(err, &node) {
 		err = node.cause
 		where += node.suffix
@@ -88,9 +89,9 @@ func explainNetwork(target Target, err error) *queuestate.Failure {
 		if master := target.masterName(); master != "" {
 			where += ", or the master " + master + " behind it,"
 		}
-		return failed(ReasonNoAnswer, "%s did not answer within %s", where, target.Timeout)
+		return failed(ReasonNoAnswer, "%s did not answer within %s: %s", where, target.Timeout, advice("check its address and load"))
 	case errors.As(err, &operation) && operation.Op == "dial":
-		return failed(ReasonUnreachable, "%s: the connection was refused: check the host, port and any firewall", where)
+		return failed(ReasonUnreachable, "%s: the connection was refused: %s", where, advice("check the host, port and any firewall"))
 	case errors.As(err, &operation), errors.Is(err, syscall.ECONNRESET), errors.Is(err, io.EOF),
 		errors.Is(err, io.ErrUnexpectedEOF):
 		return failed(ReasonUnreachable,

@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"encoding/hex"
 	"fmt"
+	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
@@ -101,6 +102,17 @@ func (t Target) Broker() string {
 	}
 	return t.dsn.Scheme + "://" + t.hosts()
 }
+
+// dialed describes, for messages, the address to which a probe connects.
+func (t Target) dialed() string {
+	if t.Type == redelivery.AMQP {
+		return "the management API at " + t.managementAddress()
+	}
+	return t.Broker()
+}
+
+// hostname returns the URL's host without its port.
+func (t Target) hostname() string { return (&url.URL{Host: t.dsn.Host}).Hostname() }
 
 func (t Target) hosts() string {
 	if t.Type == redelivery.Redis && t.dsn.Host == "" {
