@@ -271,3 +271,14 @@ func TestRun_RecommendsNoRetentionForUnboundedWindow(t *testing.T) {
 	must.Equal(t, ids(report), windowUnbounded.ID+" "+retentionTooShort.ID)
 	must.Equal(t, recommendation.MatchString(report.String()), false, report)
 }
+
+func TestRun_NamesFileThatReplacesMiddleware(t *testing.T) {
+	for _, list := range []string{"validation", ""} {
+		config := must.Get(messenger.Load([]messenger.Source{
+			{Name: "messenger.yaml", Content: []byte(sound)},
+			{Name: "prod/messenger.yaml", Content: []byte(middleware(list))},
+		}, messenger.Options{})).Or(t)
+		report := must.Get(Run(config, nil, nil)).Or(t)
+		must.Contain(t, report.String(), `prod/messenger.yaml:1:28: bus "main" has no transaction middleware`)
+	}
+}

@@ -107,7 +107,9 @@ func (c *Configuration) RejectsRedelivered() bool {
 // Bus is a message bus.
 type Bus struct {
 	Name string
-	At   Position
+	// At is the position of the middleware list in effect, which replaces those of earlier files. Without
+	// a list, it is the position of the bus.
+	At Position
 	// Middleware lists the bus's own middleware and the defaults that concern the inbox, in order.
 	Middleware []Middleware
 }
@@ -126,7 +128,8 @@ func (c *Configuration) readBuses() error {
 		buses = []Value{c.Get("buses", "messenger.bus.default")}
 	}
 	for _, value := range buses {
-		list, err := c.readMiddleware(value.Get("middleware"))
+		middleware := value.Get("middleware")
+		list, err := c.readMiddleware(middleware)
 		if err != nil {
 			return err
 		}
@@ -138,7 +141,7 @@ func (c *Configuration) readBuses() error {
 		if value.name == c.Get("default_bus").text {
 			position = 0
 		}
-		c.Buses = slices.Insert(c.Buses, position, Bus{Name: value.name, At: value.At, Middleware: list})
+		c.Buses = slices.Insert(c.Buses, position, Bus{Name: value.name, At: middleware.At, Middleware: list})
 	}
 	return nil
 }
