@@ -220,6 +220,12 @@ func TestImport_SharesSecretsPerBroker(t *testing.T) {
 	must.Equal(t, strings.Contains(text+result.Messages(), "S3cr3t"), false, "the password is printed")
 }
 
+func TestImport_SaysThatProbesOfRabbitMQWorkQueuesAreOptional(t *testing.T) {
+	result, _ := render(t, load(t, `async: {dsn: 'amqp://h/%2f/async', inbox: true, failure_transport: failed},
+		mail: 'amqp://h/%2f/mail', failed: 'amqp://h/%2f/failed', events: 'redis://h/events'`), Options{})
+	must.Contain(t, result.Messages(), `remove observe from "async", "mail". A backlog`)
+}
+
 func TestImport_MentionsKubectlOnlyWithSecretOrNamespace(t *testing.T) {
 	config := load(t, `async: {dsn: 'doctrine://default', inbox: true, failure_transport: failed-mail},
 		failed-mail: 'redis://S3cr3t@h/failed', events: 'redis://S3cr3t@h/events'`)

@@ -200,6 +200,22 @@ func brokerURL(t *messenger.Transport) string {
 	return "the DSN of " + t.Name
 }
 
+// noteOptionalProbes says how to do without RabbitMQ's management API, which is often closed to applications.
+// It omits failure transports, whose probe is the only check of their declared maxAge.
+func (r *Result) noteOptionalProbes() {
+	var names []string
+	for i, t := range r.config.Transports {
+		isObserved := r.Spec.Transports[i].Observe != nil
+		if t.Type == redelivery.AMQP && isObserved && !r.config.IsFailureTransport(t) {
+			names = append(names, strconv.Quote(t.Name))
+		}
+	}
+	if len(names) > 0 {
+		r.note("Probing a work queue is optional. If you cannot use RabbitMQ's management API, remove observe from %s. "+
+			"A backlog or a longer broker timeout then no longer postpones deletion.", strings.Join(names, ", "))
+	}
+}
+
 // Relevant returns the names of the transports that affect the required retention.
 func Relevant(spec *v1alpha1.MessagingInboxSpec) []string {
 	var names []string
