@@ -70,10 +70,10 @@ func (i leasedInbox) records(t *testing.T) int {
 	return pgtest.ValueAt[int](t, i.url, "SELECT count(*) FROM messenger_inbox WHERE consumer = 'async'")
 }
 
-// smallTableManifest returns the README's manifest after the last step, which sets a period of 30 days.
+// smallTableManifest returns the cron guide's manifest after the last step, which sets a period of 30 days.
 func smallTableManifest(t *testing.T) string {
 	t.Helper()
-	return withShorterPeriod(t, readme, search(t, manifestBlock, readme)[0].text)
+	return withShorterPeriod(t, cronGuide, search(t, manifestBlock, cronGuide)[0].text)
 }
 
 // moveCommands returns the CLI commands of the guide's two sections that have any.

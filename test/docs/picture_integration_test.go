@@ -50,7 +50,6 @@ func TestReadme_PictureShowsRealStatus(t *testing.T) {
 
 	document := strings.Replace(search(t, manifestBlock, readme)[0].text, "#period: 30d", "period: 1h", 1)
 	inbox := must.Get(manifest.Parse(readme, []byte(document))).Or(t)[0]
-	inbox.Namespace = "shop"
 	must.Succeed(t, kube.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: inbox.Namespace}}))
 	must.Succeed(t, kube.Create(t.Context(), inbox))
 	inbox.Status = movedToPresent(t, statusAfterFirstRun(inbox.DeepCopy()))

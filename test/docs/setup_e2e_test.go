@@ -67,6 +67,8 @@ func TestSetup_RenewsAndExposesMetrics(t *testing.T) {
 
 	terminal.run(t, command{text: "cd '" + application + "'"})
 	renameResource(t, terminal)
+
+	t.Run("RabbitMQ", func(t *testing.T) { testSetupWithRabbitMQ(t, env, binaries) })
 }
 
 // requireRenewal gives the failed message a record, as if its work had been committed, and requests a Job.

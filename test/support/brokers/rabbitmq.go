@@ -47,6 +47,18 @@ func StartRabbitMQ(ctx context.Context) (*RabbitMQ, error) {
 	return startRabbitMQ(ctx, &RabbitMQ{management: net.JoinHostPort(host, strconv.Itoa(ports[0]))})
 }
 
+// StartRabbitMQAt is like StartRabbitMQ, but serves the management API on another IPv4 address of this host.
+func StartRabbitMQAt(ctx context.Context, address string) (*RabbitMQ, error) {
+	ports, err := process.FreePorts(ctx, address, 1)
+	if err != nil {
+		return nil, err
+	}
+	return startRabbitMQ(ctx, &RabbitMQ{
+		management: net.JoinHostPort(address, strconv.Itoa(ports[0])),
+		settings:   []string{"loopback_users = none"}, // lets the default user log in at that address
+	})
+}
+
 // StartRabbitMQTLS is like StartRabbitMQ, but also serves the management API over HTTPS. ca signs the
 // certificate. settings are extra lines for rabbitmq.conf.
 func StartRabbitMQTLS(ctx context.Context, ca *certificates.CA, settings ...string) (*RabbitMQ, error) {
@@ -201,7 +213,7 @@ func (s *RabbitMQ) prefix() string {
 	return ""
 }
 
-// ManagementHost returns the loopback address of the management API.
+// ManagementHost returns the IP address of the management API.
 func (s *RabbitMQ) ManagementHost() string { return strings.Split(s.management, ":")[0] }
 
 // ManagementPort returns the HTTP port of the management API.
