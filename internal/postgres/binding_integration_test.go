@@ -3,7 +3,11 @@
 package postgres_test
 
 import (
+	"crypto/ed25519"
+	"crypto/rand"
 	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
 	"fmt"
 	"io"
 	"net"
@@ -54,6 +58,53 @@ func TestConnect_ChannelBinding(t *testing.T) {
 			must.Equal(t, failure.Class, errclass.WaitingOnUser)
 			must.Contain(t, failure.Message, test.failure)
 		})
+	}
+}
+
+// Channel binding needs the hash function of the certificate's signature, and Ed25519 names none.
+func TestConnect_KeepsTLSWithEd25519Certificate(t *testing.T) {
+	t.Parallel()
+	s := pgtest.Run(t, pgtest.Options{TLS: true, HBA: []string{"hostnossl template1 all all reject"}})
+	replaceCertificate(t, s, ed25519Certificate(t))
+	server := fmt.Sprintf("postgresql://postgres:%s@127.0.0.1:%d/", s.Password(), s.Port())
+
+	for name, target := range map[string]string{
+		"default":                      "postgres",
+		"prefer":                       "postgres?sslmode=prefer",
+		"allow, if the server insists": "template1?sslmode=allow",
+		"require, without binding":     "postgres?sslmode=require&channel_binding=disable",
+	} {
+		t.Run(name, func(t *testing.T) {
+			const usesTLS = "SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()"
+			must.Equal(t, pgtest.Value[bool](t, connect.Open(t, server+target), usesTLS), true, "TLS")
+		})
+	}
+	failure := connectFailure(t, connect.Config(t, server+"postgres?sslmode=require"))
+	must.Contain(t, failure.Message, "Ed25519", "set channel_binding=disable")
+}
+
+// replaceCertificate makes the running server present certificate. s.URL no longer connects afterwards.
+func replaceCertificate(t *testing.T, s *pgtest.Server, certificate certificates.Certificate) {
+	t.Helper()
+	const loadTime = "SELECT pg_conf_load_time()::text"
+	admin := pgtest.Connect(t, s.URL("postgres"))
+	before := pgtest.Value[string](t, admin, loadTime)
+	must.Get(certificate.WriteTo(s.SocketDir())).Or(t)
+	pgtest.Execute(t, admin, "SELECT pg_reload_conf()")
+	wait.Until(t, "the server has reloaded", func() bool { return pgtest.Value[string](t, admin, loadTime) != before })
+}
+
+// ed25519Certificate returns a self-signed certificate with an Ed25519 signature.
+func ed25519Certificate(t *testing.T) certificates.Certificate {
+	t.Helper()
+	public, private, err := ed25519.GenerateKey(rand.Reader)
+	must.Succeed(t, err)
+	template := &x509.Certificate{DNSNames: []string{"localhost"}, NotAfter: time.Now().Add(time.Hour)}
+	signed := must.Get(x509.CreateCertificate(rand.Reader, template, template, public, private)).Or(t)
+	key := must.Get(x509.MarshalPKCS8PrivateKey(private)).Or(t)
+	return certificates.Certificate{
+		Certificate: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: signed}),
+		Key:         pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}),
 	}
 }
 

@@ -92,7 +92,7 @@ func (c *Config) server() string {
 // unrelated to the users' databases.
 var defaultSettings = map[string]string{
 	"password": "", "passfile": "", "sslmode": "prefer", "sslcert": "", "sslkey": "", "sslrootcert": "",
-	"sslpassword": "", "sslcertmode": "allow", "sslsni": "1", "sslnegotiation": "", "channel_binding": "prefer",
+	"sslpassword": "", "sslcertmode": "allow", "sslsni": "1", "sslnegotiation": "",
 	"require_auth": "", "target_session_attrs": "any", "connect_timeout": "0",
 }
 
@@ -107,6 +107,7 @@ func NewConfig(settings Settings, options Options) (*Config, error) {
 	}
 	c := &Config{settings: settings, options: options}
 	all := maps.Clone(defaultSettings)
+	all["channel_binding"] = settings.defaultChannelBinding()
 	maps.Copy(all, settings)
 	var keywords strings.Builder
 	quote := strings.NewReplacer(`\`, `\\`, `'`, `\'`)
@@ -193,6 +194,19 @@ func (s Settings) applyTLS(options Options) error {
 		s["sslpassword"] = ""
 	}
 	return nil
+}
+
+// defaultChannelBinding returns the channel_binding for a URL that sets none. Call it after applyTLS.
+//
+// If TLS is optional, an attacker can strip it, so binding protects nothing. A failed binding, as with
+// an Ed25519 certificate, would only make pgx log in again without TLS.
+func (s Settings) defaultChannelBinding() string {
+	mode := cmp.Or(s["sslmode"], "prefer")
+	fallsBack := mode == "prefer" && s["sslnegotiation"] != "direct" // pgx requires TLS if it is direct
+	if fallsBack || mode == "allow" {
+		return "disable"
+	}
+	return "prefer"
 }
 
 // refuseLocalFiles rejects sockets and file paths unless the policy allows them. Otherwise a Secret

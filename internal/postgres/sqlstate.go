@@ -132,8 +132,8 @@ var refusals = []struct {
 	{"28000", "is not permitted to log in",
 		waitingOnUser(errclass.ReasonAuthenticationFailed, "the role may not log in: run ALTER ROLE ... LOGIN")},
 	{"28000", "channel binding", waitingOnUser(errclass.ReasonTLSFailed,
-		"channel binding shows that TLS ends before the server: "+
-			"if that is a proxy that you trust, set channel_binding=disable in the URL")},
+		"channel binding failed, because TLS ends before the server or its certificate is signed with Ed25519: "+
+			"if you trust that proxy or certificate, set channel_binding=disable in the URL")},
 	{"55000", "not currently accepting connections", noConnections},
 	{"42501", "permission denied for database", waitingOnUser(errclass.ReasonPermissionDenied,
 		"the role may not connect to the database: run GRANT CONNECT ON DATABASE ... TO the role")},
