@@ -98,7 +98,8 @@ type Counters struct {
 	// VACUUM and ANALYZE replace them with estimates.
 	Live int64 `json:"live"`
 	Dead int64 `json:"dead"`
-	// Rows is Live or, if a crash has reset that counter, the last vacuum's estimate.
+	// Rows is the estimate to display. It is Live after a vacuum or analyze. Until then, as after a
+	// crash, it is at least the catalog's estimate.
 	Rows int64 `json:"rows"`
 	// Bytes is the total size of the table, including indexes and TOAST data.
 	Bytes int64 `json:"bytes"`

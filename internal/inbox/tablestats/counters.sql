@@ -6,6 +6,8 @@ WITH leaves AS (
 ), tables AS (
 	SELECT l.oid,
 		pg_catalog.pg_stat_get_live_tuples(l.oid) AS live,
+		pg_catalog.pg_stat_get_vacuum_count(l.oid) + pg_catalog.pg_stat_get_autovacuum_count(l.oid)
+			+ pg_catalog.pg_stat_get_analyze_count(l.oid) + pg_catalog.pg_stat_get_autoanalyze_count(l.oid) AS recounts,
 		c.reltuples
 	FROM leaves l, LATERAL (
 		SELECT c.reltuples FROM pg_catalog.pg_class c
@@ -21,11 +23,11 @@ SELECT json_build_object(
 	'inserted', coalesce(sum(pg_catalog.pg_stat_get_tuples_inserted(t.oid)), 0)::bigint,
 	'deleted', coalesce(sum(pg_catalog.pg_stat_get_tuples_deleted(t.oid)), 0)::bigint,
 	'live', coalesce(sum(t.live), 0)::bigint,
-	-- reltuples is as of the last vacuum; the counter follows each transaction, and is lost in a crash.
-	'rows', coalesce(sum(coalesce(nullif(t.live, 0), greatest(t.reltuples, 0))), 0)::bigint,
+	-- A crash resets live and recounts, and live stays too low until the next vacuum or analyze.
+	-- reltuples survives a crash, but does not follow each transaction.
+	'rows', coalesce(sum(CASE WHEN t.recounts > 0 THEN t.live ELSE greatest(t.live, t.reltuples::bigint) END), 0)::bigint,
 	'bytes', coalesce(sum(pg_catalog.pg_total_relation_size(t.oid)), 0)::bigint,
 	'dead', coalesce(sum(pg_catalog.pg_stat_get_dead_tuples(t.oid)), 0)::bigint,
-	'recounts', coalesce(sum(pg_catalog.pg_stat_get_vacuum_count(t.oid) + pg_catalog.pg_stat_get_autovacuum_count(t.oid)
-		+ pg_catalog.pg_stat_get_analyze_count(t.oid) + pg_catalog.pg_stat_get_autoanalyze_count(t.oid)), 0)::bigint
+	'recounts', coalesce(sum(t.recounts), 0)::bigint
 )
 FROM tables t

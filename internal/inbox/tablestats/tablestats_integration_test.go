@@ -97,6 +97,31 @@ func (w *watched) sample() *lossdetect.History {
 	return w.history
 }
 
+func TestReadCounters_EstimatesRowsAfterCrash(t *testing.T) {
+	server := pgtest.Run(t, pgtest.Options{})
+	w := &watched{t: t, url: server.URL("postgres")}
+	const insert = "INSERT INTO messenger_inbox SELECT 'orders', n::text, now() FROM "
+	pgtest.ExecuteAt(t, w.url, table, insert+"generate_series(1, 2000) n", "ANALYZE messenger_inbox")
+	must.Succeed(t, server.Crash(t.Context()))
+	w.operator = w.connect()
+
+	for _, step := range []struct {
+		statement  string
+		rows, live int64
+	}{
+		{insert + "generate_series(2001, 2009) n", 2000, 9},
+		{"ANALYZE messenger_inbox", 2009, 2009},
+		{"DELETE FROM messenger_inbox WHERE message_id::int > 500", 500, 500},
+		{"DELETE FROM messenger_inbox", 0, 0},
+	} {
+		pgtest.Execute(t, w.operator, step.statement)
+		pgtest.FlushStatistics(t, w.operator)
+		counters := w.counters()
+		must.Equal(t, counters.Rows, step.rows, "rows after "+step.statement)
+		must.Equal(t, counters.Live, step.live, "live after "+step.statement)
+	}
+}
+
 func TestAdvance_DetectsEarlyPurgeOnRealTable(t *testing.T) {
 	w := watch(t,
 		table+"; INSERT INTO messenger_inbox SELECT 'orders', n::text, now() AT TIME ZONE 'utc' - n * interval '1 "+
