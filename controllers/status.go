@@ -46,11 +46,12 @@ func (r *Reconciler) patchStatus(ctx context.Context, stored *v1alpha1.Messaging
 // logRun logs the result of a run, because later runs replace its Job and status.pruning.lastRun.
 func logRun(ctx context.Context, run policy.EndedRun) {
 	result := run.Result
-	logger := log.FromContext(ctx).WithValues("job", result.Job, "result", result.Result, "dryRun", run.DryRun)
+	outcome, message := run.Outcome()
+	logger := log.FromContext(ctx).WithValues("job", result.Job, "result", outcome, "dryRun", run.DryRun)
 	if scan := result.Scan; scan != nil {
-		logger = logger.WithValues("recordsRenewed", scan.RecordsRenewed, "scanProblem", scan.Problem)
+		logger = logger.WithValues("recordsRenewed", scan.RecordsRenewed)
 	}
-	logger.Info("run finished", "rowsDeleted", result.RowsDeleted, "message", result.Message)
+	logger.Info("run finished", "rowsDeleted", result.RowsDeleted, "message", message)
 }
 
 // maxStatusAttempts limits status write attempts after conflicts.

@@ -50,11 +50,8 @@ func (d *Decision) recordPruningRuns(jobs PruningJobs) {
 	d.EndedRuns = jobs.Ended
 	for _, run := range jobs.Ended {
 		result := run.Result
-		if scan := result.Scan; scan != nil && scan.Problem != "" {
-			d.finishRequest(result.Job, string(v1alpha1.RunFailed), "The scan is incomplete: "+scan.Problem)
-		} else {
-			d.finishRequest(result.Job, string(result.Result), result.Message)
-		}
+		outcome, message := run.Outcome()
+		d.finishRequest(result.Job, string(outcome), message)
 		if run.DryRun {
 			continue // A dry run must not hide the last real result.
 		}
@@ -68,6 +65,15 @@ func (d *Decision) recordPruningRuns(jobs PruningJobs) {
 			d.Events = append(d.Events, Event{Reason: "RunStopped", Action: "Prune", Message: fmt.Sprintf("Job %s was stopped.", result.Job)})
 		}
 	}
+}
+
+// Outcome returns the result and the message of the run as a whole. An incomplete scan fails the run,
+// whatever the result of its deletion.
+func (r EndedRun) Outcome() (result v1alpha1.RunResult, message string) {
+	if scan := r.Result.Scan; scan != nil && scan.Problem != "" {
+		return v1alpha1.RunFailed, "The scan is incomplete: " + scan.Problem
+	}
+	return r.Result.Result, r.Result.Message
 }
 
 // dropHoldMessage removes the message of a run that was on hold once deletion is no longer delayed. The
