@@ -17,6 +17,7 @@ import (
 	"github.com/messaginginbox/operator/test/support/hostile"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/support/wait"
+	"github.com/messaginginbox/operator/test/symfony"
 )
 
 // Each faulty database has its own resource. The databases hang, refuse connections, send one byte
@@ -77,6 +78,44 @@ func TestDatabase_UnreachableServersDoNotBlockOthers(t *testing.T) {
 	wait.Until(t, "the scheduled Job is created", func() bool { return len(listJobs(t, before, jobs.Prune)) > 0 })
 	for _, inbox := range late {
 		await(t, inbox, v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, v1alpha1.ReasonAuthenticationFailed)
+	}
+}
+
+// The resources of the locked database occupy all workers while they wait for its two slots.
+func TestDatabase_LockedDatabaseDoesNotBlockNewResource(t *testing.T) {
+	// Not parallel, because it measures a time.
+	const resources, limit = 100, 15 * time.Second
+	namespace := newNamespace(t)
+	locked := pgtest.Shared(t).NewDatabase(t)
+	pgtest.ExecuteAt(t, locked, symfony.InboxTable, symfony.InboxIndex)
+	defer holdLock(t, locked, "messenger_inbox")()
+	putSecretValues(t, namespace, "locked", map[string]string{"url": locked})
+	putSecret(t, namespace, "url", pgtest.Shared(t).NewDatabase(t))
+	for n := range resources {
+		inbox := newInbox(t, namespace, "database: {secretRef: {name: locked}}")
+		inbox.Name = fmt.Sprintf("locked-%d", n)
+		apply(t, inbox)
+	}
+	var reconciler *Reconciler
+	startManagerAs(t, apiConfig, func(r *Reconciler) { reconciler = r }, namespace)
+	wait.Until(t, "all workers are occupied", func() bool {
+		occupied := 0
+		for range reconciler.active.Range {
+			occupied++
+		}
+		return occupied >= DefaultConcurrency
+	})
+
+	// A changed Secret queues all its readers ahead of the new resource.
+	putSecretValues(t, namespace, "locked", map[string]string{"url": locked, "revision": "2"})
+	neighbor := newInbox(t, namespace, "")
+	apply(t, neighbor)
+	created := time.Now()
+	awaitReady(t, neighbor)
+	took := time.Since(created).Round(time.Millisecond)
+	t.Logf("a new resource was Ready after %s", took)
+	if took > limit {
+		t.Errorf("a new resource was Ready after %s, want at most %s", took, limit)
 	}
 }
 

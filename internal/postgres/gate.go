@@ -12,8 +12,12 @@ const (
 	slotsPerServer = 4
 	// slotsPerDatabase is lower, so that a locked database leaves slots for the others on its server.
 	slotsPerDatabase = 2
-	// slotWait is short, because a waiting reconcile occupies one of the controller's workers.
-	slotWait = time.Second
+	// slotWait is a compromise. A waiting reconcile occupies one of the controller's workers, but a
+	// reconcile that gives up must read its resource and Secrets again.
+	slotWait = 5 * time.Second
+	// databaseSlotWait is the part of slotWait that may be spent on the database's slot. It is short,
+	// so that the resources of one locked database free the workers quickly.
+	databaseSlotWait = time.Second
 )
 
 // ErrBusy means that other reconciles hold all slots of the server or the database.
@@ -41,7 +45,8 @@ func NewGate(limits Limits, clock func() time.Time) *Gate {
 }
 
 // Open takes a slot of the database and one of its server, and calls Config.Open. Closing the Pool
-// frees the slots. Open returns ErrBusy if it gets no slots within a second.
+// frees the slots. Open returns ErrBusy if it gets no slot of the database within a second, or none of
+// the server within five.
 //
 // Other errors are a *ConnectError. After one with the reason Unreachable, Open repeats that error
 // without connecting until the backoff ends; see RetryAfter.
@@ -92,7 +97,9 @@ func (g *Gate) ResetBackoff(c *Config) { g.outages.forget(c) }
 func (g *Gate) admit(ctx context.Context, c *Config) (release func(), admitted bool) {
 	ctx, cancel := context.WithTimeout(ctx, slotWait)
 	defer cancel()
-	releaseDatabase, admitted := g.acquire(ctx, g.databaseKey(c), slotsPerDatabase)
+	databaseCtx, cancelDatabase := context.WithTimeout(ctx, databaseSlotWait)
+	defer cancelDatabase()
+	releaseDatabase, admitted := g.acquire(databaseCtx, g.databaseKey(c), slotsPerDatabase)
 	if !admitted {
 		return nil, false
 	}

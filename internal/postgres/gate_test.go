@@ -42,7 +42,7 @@ func TestGate_AdmitsTwoPerDatabaseAndFourPerServer(t *testing.T) {
 	})
 }
 
-func TestGate_WaitsOneSecond(t *testing.T) {
+func TestGate_WaitsOneSecondForDatabase(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g, c := NewGate(Limits{}, time.Now), configOf(t, "pg/shop")
 		admitted(t, g, c, slotsPerDatabase)
@@ -50,6 +50,18 @@ func TestGate_WaitsOneSecond(t *testing.T) {
 		_, err := g.Open(t.Context(), c)
 		must.Equal(t, err, ErrBusy)
 		must.Equal(t, time.Since(started), time.Second, "wait")
+	})
+}
+
+func TestGate_WaitsFiveSecondsForServer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := NewGate(Limits{}, time.Now)
+		admitted(t, g, configOf(t, "pg/orders"), slotsPerDatabase)
+		admitted(t, g, configOf(t, "pg/mails"), slotsPerDatabase)
+		started := time.Now()
+		_, err := g.Open(t.Context(), configOf(t, "pg/shop"))
+		must.Equal(t, err, ErrBusy)
+		must.Equal(t, time.Since(started), 5*time.Second, "wait")
 	})
 }
 
