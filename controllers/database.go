@@ -16,6 +16,7 @@ import (
 	"github.com/messaginginbox/operator/internal/egress"
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/observe"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
@@ -42,14 +43,20 @@ func (r *Reconciler) connect(ctx context.Context, s *scope) (admitted bool) {
 	return true
 }
 
-// resetBackoffIfChanged lets a changed Secret be tried at once, even if its server was unreachable.
+// resetBackoffIfChanged lets a changed Secret or a new request be tried at once, even if the server
+// was unreachable.
 func (r *Reconciler) resetBackoffIfChanged(s *scope) {
 	m := r.memoryOf(s.Inbox)
-	current := s.config.Fingerprint()
-	if m.fingerprint != "" && m.fingerprint != current {
+	fingerprint := s.config.Fingerprint()
+	request := policy.RequestID(s.Inbox)
+	seenBefore := m.fingerprint != ""
+	secretChanged := fingerprint != m.fingerprint
+	newRequest := request != "" && request != m.request
+	if seenBefore && (secretChanged || newRequest) {
 		r.Gate.ResetBackoff(s.config)
 	}
-	m.fingerprint = current
+	m.fingerprint = fingerprint
+	m.request = request
 }
 
 // disconnect closes the reconcile's connection, if it has one.

@@ -111,6 +111,20 @@ func TestDatabase_RetriesAfterBackoffOrChangedSecret(t *testing.T) {
 	must.Equal(t, s.step(t).RequeueAfter, 15*time.Second+margin, "after an attempt with the changed Secret")
 }
 
+func TestDatabase_RetriesOncePerRequest(t *testing.T) {
+	t.Parallel()
+	s := newHarness(t, noTickSpec)
+	putSecret(t, s.inbox.Namespace, "url", "postgresql://app:secret@127.0.0.1:1/shop")
+	const margin = time.Second
+	s.step(t)
+	s.now = s.now.Add(10 * time.Second)
+
+	annotateRequest(t, s.inbox, v1alpha1.RequestPrune)
+	must.Equal(t, s.step(t).RequeueAfter, 15*time.Second+margin, "after an attempt for the request")
+	s.now = s.now.Add(10 * time.Second)
+	must.Equal(t, s.step(t).RequeueAfter, 5*time.Second+margin, "while the annotation remains")
+}
+
 func TestDatabase_HoldsNoConnectionBetweenReconciles(t *testing.T) {
 	t.Parallel()
 	s := newReconciled(t, noTickSpec)

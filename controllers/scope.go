@@ -38,6 +38,8 @@ type memory struct {
 	leaseID string
 	// fingerprint identifies the connection that the last reconcile used.
 	fingerprint string
+	// request is the ID of the request annotation that the last reconcile saw, or "".
+	request string
 	observe.Memory
 }
 
