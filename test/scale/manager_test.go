@@ -114,10 +114,10 @@ func (m *manager) sum(b *testing.B, metric string, labels ...string) (total floa
 	return total
 }
 
-// ready returns the label sets of the resources that this manager reports as Ready.
-func (m *manager) ready(b *testing.B) []string {
+// withCondition returns the label sets of the resources whose condition this manager reports as True.
+func (m *manager) withCondition(b *testing.B, condition string) []string {
 	b.Helper()
-	found := m.series(b, "messaginginbox_condition_status", `condition="Ready"`)
+	found := m.series(b, "messaginginbox_condition_status", "condition="+strconv.Quote(condition))
 	maps.DeleteFunc(found, func(_ string, value float64) bool { return value != 1 })
 	return slices.Collect(maps.Keys(found))
 }
