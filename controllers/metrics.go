@@ -133,7 +133,7 @@ func transportSnapshots(
 			Outbox: outboxes[name], Failure: failures[name], MaxAge: maxAges[name],
 		}
 		if result, probed := observations.Results[status.Name]; probed {
-			addProbe(&snapshot, result, now)
+			addProbe(&snapshot, result)
 		}
 		oldest, scanned := oldestScanned[name]
 		snapshot.Scanned = scanned
@@ -184,7 +184,7 @@ func scannedQueueName(t *v1alpha1.Transport) string {
 
 // addProbe adds the latest probe result. After a failed probe, earlier counts are omitted because
 // they may be stale.
-func addProbe(snapshot *metrics.Transport, result queuestate.Result, now time.Time) {
+func addProbe(snapshot *metrics.Transport, result queuestate.Result) {
 	if result.Failure == nil && result.At.IsZero() {
 		return // not probed yet
 	}
@@ -201,7 +201,7 @@ func addProbe(snapshot *metrics.Transport, result queuestate.Result, now time.Ti
 	}
 	age := time.Duration(0) // an empty transport
 	if seen.Oldest != nil {
-		age = max(0, now.Sub(*seen.Oldest))
+		age = max(0, result.At.Sub(*seen.Oldest)) // The message may have been handled since.
 	}
 	snapshot.OldestAge = &age
 }

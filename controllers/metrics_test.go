@@ -16,7 +16,7 @@ import (
 )
 
 func TestAddProbe_UsesOnlyLatestResult(t *testing.T) {
-	now := time.Now()
+	now := time.Now().Add(-4 * time.Minute) // The time since the probe is not part of the age.
 	entered := now.Add(-90 * time.Second)
 	seen := &queuestate.Observation{Pending: 3, Stuck: 1, Oldest: &entered}
 	for name, test := range map[string]struct {
@@ -34,7 +34,7 @@ func TestAddProbe_UsesOnlyLatestResult(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var snapshot metrics.Transport
-			addProbe(&snapshot, test.result, now)
+			addProbe(&snapshot, test.result)
 			observed, pending, oldest := "unknown", int64(-1), time.Duration(-1)
 			if snapshot.Observed != nil {
 				observed = map[bool]string{true: "yes", false: "no"}[*snapshot.Observed]

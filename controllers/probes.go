@@ -20,8 +20,9 @@ import (
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 )
 
-// observeInterval is the time between probes of a transport.
-const observeInterval = time.Minute
+// observeInterval is the time between probes of a healthy resource's transports. Each probe of a Doctrine
+// queue is a login. The interval does not follow Recheck, because it bounds how late a run learns of a backlog.
+const observeInterval = 5 * time.Minute
 
 // observeTransports adds the latest probe results to the facts, without waiting for a broker.
 func (r *Reconciler) observeTransports(ctx context.Context, s *scope) {
@@ -31,6 +32,14 @@ func (r *Reconciler) observeTransports(ctx context.Context, s *scope) {
 		results = append(results, r.observer.Results(client.ObjectKeyFromObject(s.Inbox).String(), targets)...)
 	}
 	s.Facts.Probes = results
+}
+
+// paceProbes makes the probes more frequent while the resource waits for a fix. That includes a backlog
+// that blocks pruning, whose end only a probe can show.
+func (r *Reconciler) paceProbes(s *scope, status *v1alpha1.MessagingInboxStatus) {
+	if r.observer != nil {
+		r.observer.SetUnhealthy(client.ObjectKeyFromObject(s.Inbox).String(), needsManualFix(status, s.Facts.Handlers))
+	}
 }
 
 // target resolves a queue from its Secrets.

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -14,10 +15,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/broker/probe"
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/support/wait"
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
@@ -54,6 +57,24 @@ func TestObserve_ReusesInboxConnection(t *testing.T) {
 	putSecretValues(t, namespace, "database", map[string]string{"url": target})
 	awaitParity(t, inbox, v1alpha1.ConditionTransportsObserved, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
 	mustReportPending(t, inbox, "failed", 2)
+}
+
+func TestObserve_ProbesEveryMinuteWhileNotReady(t *testing.T) {
+	t.Parallel()
+	s := newHarness(t, "schema: {policy: Verify}\n  transports: [{name: orders, type: doctrine, observe: {queue: default}}]")
+	pgtest.ExecuteAt(t, s.target(t), symfony.MessagesTable)
+	var elapsed, changes atomic.Int64
+	clock := func() time.Time { return s.now.Add(time.Duration(elapsed.Load())) }
+	s.observer = probe.NewObserver(observeInterval, clock, func(string) { changes.Add(1) })
+	t.Cleanup(s.observer.Close)
+	s.step(t)
+	must.Equal(t, s.ready(), metav1.ConditionFalse, "Ready without the inbox table")
+	wait.Until(t, "the first probe ends", func() bool { return changes.Load() == 1 })
+
+	pgtest.ExecuteAt(t, s.target(t), `INSERT INTO messenger_messages (body, headers, queue_name, created_at, available_at)
+		VALUES ('', '[]', 'default', '2020-02-02', '2020-02-02')`)
+	elapsed.Store(int64(time.Minute))
+	wait.Until(t, "the next probe finds the message", func() bool { return changes.Load() == 2 })
 }
 
 func TestObserve_ReportsTransports(t *testing.T) {

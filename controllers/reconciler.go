@@ -152,6 +152,7 @@ func (r *Reconciler) reconcile(statusCtx context.Context, inbox *v1alpha1.Messag
 
 	s.Memory.History = decision.History
 	r.publishMetrics(s, decision)
+	r.paceProbes(s, &decision.Status)
 	result := r.nextReconcile(s, &decision.Status)
 	if err = errors.Join(err, r.transientError(s), r.patchStatus(statusCtx, inbox, decision)); err != nil {
 		return ctrl.Result{Priority: result.Priority}, err

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -48,4 +49,29 @@ func TestBacklogRetention_IsZeroUnlessItExceedsBoundedRequirement(t *testing.T) 
 	} {
 		must.Equal(t, observed(declared(t, test.spec), backlog).requiredByBacklog > 0, test.raises, name)
 	}
+}
+
+// probedAtNoon returns the observations four minutes after a probe found a message of the given age.
+func probedAtNoon(transport string, age time.Duration, failure *queuestate.Failure) Observations {
+	result := seen(transport, queuestate.Observation{Oldest: new(noon.Add(-age))})
+	result.Failure = failure
+	return mergeProbes([]queuestate.Result{result}, nil, nil, noon.Add(4*time.Minute))
+}
+
+func TestWait_EndsAtProbeUnlessUnconfirmed(t *testing.T) {
+	must.Equal(t, probedAtNoon("a", time.Second, nil).wait("a"), time.Second, "confirmed")
+	must.Equal(t, probedAtNoon("a", time.Second, &queuestate.Failure{}).wait("a"), 4*time.Minute+time.Second, "unconfirmed")
+}
+
+func TestBacklog_NeedsProbeButLastsUntilNow(t *testing.T) {
+	spec := declared(t, "redelivery: {maxDowntime: 2m}\n  transports: [{name: a, type: redis}]")
+	must.Equal(t, len(overdueWaits(spec, probedAtNoon("a", time.Second, nil))), 0, "backlogs of a healthy queue")
+	must.Equal(t, overdueWaits(spec, probedAtNoon("a", time.Hour, nil))["a"].wait, time.Hour+4*time.Minute)
+}
+
+func TestMaxAge_CountsTimeSinceProbe(t *testing.T) {
+	spec := declared(t, "retention: {period: 2000h}\n  transports: [{name: a, type: amqp, failureTransport: f}, "+
+		"{name: f, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 48h}}]")
+	observations := probedAtNoon("f", 48*time.Hour-time.Minute, nil)
+	must.Equal(t, warningsOf(observed(spec, observations), warningEvidence{Observations: observations}), "MaxAgeExceeded critical holds")
 }

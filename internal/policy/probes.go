@@ -88,13 +88,24 @@ func (o Observations) unconfirmedNote(name string) string {
 	return " (as of an earlier probe)"
 }
 
-// wait returns the age of the transport's oldest due message, or 0 if there is none.
+// waitedUntil returns the time up to which the transport's oldest message counts as waiting. That is the
+// time of its probe, because a healthy queue has moved on since. Without a probe that confirms the
+// message, it is presumed to wait until now.
+func (o Observations) waitedUntil(name string) time.Time {
+	probed := o.Results[name].At
+	if probed.IsZero() || probed.After(o.Now) || o.Unconfirmed[name] {
+		return o.Now
+	}
+	return probed
+}
+
+// wait returns the age of the transport's oldest due message at waitedUntil, or 0 if there is none.
 func (o Observations) wait(name string) time.Duration {
 	entered, found := o.Oldest[name]
 	if !found {
 		return 0
 	}
-	return o.Now.Sub(entered)
+	return o.waitedUntil(name).Sub(entered)
 }
 
 // LastSeen reconstructs the observations from the status, without new probe results.
@@ -162,7 +173,9 @@ func (r *Resource) maxAgeExceeded(observations Observations) *v1alpha1.Warning {
 			continue
 		}
 		field, longest := DeclaredMaxAge(failure)
-		if longest == nil || observations.wait(name) <= longest.Duration.Duration {
+		// No worker empties a failure queue, so the time since the probe counts too.
+		entered, waiting := observations.Oldest[name]
+		if longest == nil || !waiting || observations.Now.Sub(entered) <= longest.Duration.Duration {
 			continue
 		}
 		return &v1alpha1.Warning{
@@ -171,7 +184,7 @@ func (r *Resource) maxAgeExceeded(observations Observations) *v1alpha1.Warning {
 				"but spec.transports[%[1]s].redelivery.%[4]s is %[5]s. Its record may be gone, so a retry can handle it twice. "+
 				"Nothing is pruned while it waits. Check in the application's data whether its work was done, "+
 				"then retry or remove it.",
-				name, instantText(observations.Oldest[name]), observations.unconfirmedNote(name),
+				name, instantText(entered), observations.unconfirmedNote(name),
 				field, display.WithDays(longest.Duration.Duration)),
 		}
 	}

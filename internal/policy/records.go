@@ -136,7 +136,7 @@ func (o Observations) waitForWorkers(name string, kind redelivery.Type) time.Dur
 	if !recorded {
 		return 0
 	}
-	wait = min(wait, o.Now.Sub(last))
+	wait = min(wait, o.waitedUntil(name).Sub(last))
 	if wait < stallThreshold {
 		return 0
 	}

@@ -121,8 +121,9 @@ func TestObservation_StalledRabbitMQWorkersRaiseWindow(t *testing.T) {
 		{"and again a message with a delay", 3*day + 5*time.Hour, 10 * day, time.Second, day},
 	} {
 		now := noon.Add(step.after)
-		observations := mergeProbes(
-			[]queuestate.Result{seen("a", queuestate.Observation{Pending: 1, Oldest: of(now.Add(-step.oldest))})}, statuses, nil, now)
+		result := seen("a", queuestate.Observation{Pending: 1, Oldest: of(now.Add(-step.oldest))})
+		result.At = now
+		observations := mergeProbes([]queuestate.Result{result}, statuses, nil, now)
 		requirement := require(spec, backloggedTransports(spec, observations))
 		terms := requirement.Windows[0].Terms
 		must.Equal(t, terms[len(terms)-1].Value, step.downtime, step.what)

@@ -18,6 +18,10 @@ const (
 	maxProbesPerNamespace = maxProbes / 4
 )
 
+// retryInterval replaces a longer interval while an owner is unhealthy or one of its probes fails, so
+// that a fix shows soon.
+const retryInterval = time.Minute
+
 // Observer probes targets in the background, once per interval, so that callers never wait for a
 // broker. Targets are grouped by owner, a resource's "namespace/name". Probes of the same broker run
 // one at a time. An Observer is safe for concurrent use.
@@ -40,7 +44,19 @@ type watch struct {
 	targets  []Target
 	results  []queuestate.Result
 	busy     bool
-	due      time.Time
+	// started is when the latest probes started.
+	started time.Time
+	// unhealthy is the last value of SetUnhealthy.
+	unhealthy bool
+}
+
+// isDue reports whether the targets should be probed again.
+func (w *watch) isDue(interval time.Duration, now time.Time) bool {
+	failing := slices.ContainsFunc(w.results, func(result queuestate.Result) bool { return result.Failure != nil })
+	if failing || w.unhealthy {
+		interval = min(interval, retryInterval)
+	}
+	return now.Sub(w.started) >= interval
 }
 
 // limiter is a reference-counted semaphore for a broker, a namespace or the whole observer.
@@ -86,6 +102,16 @@ func (o *Observer) Results(owner string, targets []Target) []queuestate.Result {
 	return slices.Clone(w.results)
 }
 
+// SetUnhealthy sets whether the owner waits for a fix. If so, its targets are probed every minute. Call
+// it after Results, which clears the value if the targets have changed.
+func (o *Observer) SetUnhealthy(owner string, unhealthy bool) {
+	o.mutex.Lock()
+	defer o.mutex.Unlock()
+	if w := o.owners[owner]; w != nil {
+		w.unhealthy = unhealthy
+	}
+}
+
 // loop starts probes as they become due.
 func (o *Observer) loop() {
 	ticker := time.NewTicker(min(o.interval, time.Second))
@@ -99,7 +125,7 @@ func (o *Observer) loop() {
 		now := o.clock()
 		o.mutex.Lock()
 		for owner, w := range o.owners {
-			if len(w.targets) > 0 && !now.Before(w.due) {
+			if w.isDue(o.interval, now) {
 				o.start(owner, w)
 			}
 		}
@@ -113,7 +139,7 @@ func (o *Observer) start(owner string, w *watch) {
 		return
 	}
 	w.busy = true
-	w.due = o.clock().Add(o.interval)
+	w.started = o.clock()
 	targets := slices.Clone(w.targets)
 	o.running.Go(func() { o.probeAll(owner, w, targets) })
 }
