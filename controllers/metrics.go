@@ -201,7 +201,7 @@ func addProbe(snapshot *metrics.Transport, result queuestate.Result) {
 	}
 	age := time.Duration(0) // an empty transport
 	if seen.Oldest != nil {
-		age = max(0, result.At.Sub(*seen.Oldest)) // The message may have been handled since.
+		age = max(0, result.At.Sub(*seen.Oldest)) // the age at the probe; the message may be gone by now
 	}
 	snapshot.OldestAge = &age
 }

@@ -21,7 +21,7 @@ import (
 )
 
 // observeInterval is the time between probes of a healthy resource's transports. Each probe of a Doctrine
-// queue is a login. The interval does not follow Recheck, because it bounds how late a run learns of a backlog.
+// queue is a login. The interval is independent of --resync, so that a long resync cannot hide a backlog.
 const observeInterval = 5 * time.Minute
 
 // observeTransports adds the latest probe results to the facts, without waiting for a broker.
@@ -34,8 +34,8 @@ func (r *Reconciler) observeTransports(ctx context.Context, s *scope) {
 	s.Facts.Probes = results
 }
 
-// paceProbes makes the probes more frequent while the resource waits for a fix. That includes a backlog
-// that blocks pruning, whose end only a probe can show.
+// paceProbes makes the probes more frequent while the resource waits for a fix. For example, if a
+// backlog blocks pruning, only a probe can show that the backlog has ended.
 func (r *Reconciler) paceProbes(s *scope, status *v1alpha1.MessagingInboxStatus) {
 	if r.observer != nil {
 		r.observer.SetUnhealthy(client.ObjectKeyFromObject(s.Inbox).String(), needsManualFix(status, s.Facts.Handlers))

@@ -164,8 +164,8 @@ func jobLabels(inbox *v1alpha1.MessagingInbox, purpose Purpose, podLabels map[st
 	return all
 }
 
-// selectorLabels returns the labels by which a resource's Jobs are listed. An additional label would
-// hide the Jobs that an earlier version created.
+// selectorLabels returns the labels by which a resource's Jobs are listed. Do not add a label:
+// Jobs that an earlier version created lack it, and would no longer be listed.
 func selectorLabels(inbox *v1alpha1.MessagingInbox, purpose Purpose) map[string]string {
 	return map[string]string{LabelManagedBy: ManagedBy, labelInbox: string(inbox.UID), labelPurpose: string(purpose)}
 }

@@ -42,8 +42,9 @@ func Use(policy Policy) { current.Store(&policy) }
 // Current is the process's policy.
 func Current() Policy { return *current.Load() }
 
-// UnreachableAdvice returns the next step for a host, without a port, that does not answer. Outside the
-// operator's pods, that is the general advice. Inside them, a URL can fail that works for the application.
+// UnreachableAdvice returns the next step for an error about an unreachable host, which must not include
+// a port. Outside the operator's pods, where Search is empty, it returns general unchanged. Inside them,
+// it names sidecars or network policies, which can explain why the same URL works for the application.
 func (p Policy) UnreachableAdvice(host, general string) string {
 	address, err := netip.ParseAddr(host)
 	isLoopback := err == nil && address.IsLoopback()

@@ -47,7 +47,8 @@ func overdueWaits(spec *v1alpha1.MessagingInboxSpec, observations Observations) 
 			w.limit = t.Redelivery.Window.Duration.Duration
 		}
 		if delivers[t.Name] && w.wait > w.limit {
-			// The backlog may have lasted since its probe, and the retention must cover that time too.
+			// The age at the probe decides whether there is a backlog. The retention must also cover
+			// the time since the probe, because the message may still be waiting.
 			w.wait += observations.Now.Sub(observations.waitedUntil(string(t.Name)))
 			w.renewed = isInScannedTable(spec, t)
 			waits[string(t.Name)] = w

@@ -88,9 +88,9 @@ func (o Observations) unconfirmedNote(name string) string {
 	return " (as of an earlier probe)"
 }
 
-// waitedUntil returns the time up to which the transport's oldest message counts as waiting. That is the
-// time of its probe, because a healthy queue has moved on since. Without a probe that confirms the
-// message, it is presumed to wait until now.
+// waitedUntil returns the time up to which the transport's oldest message counts as waiting. If the
+// latest probe saw the message, that is the time of the probe, because a worker may have handled the
+// message since. Otherwise it is o.Now.
 func (o Observations) waitedUntil(name string) time.Time {
 	probed := o.Results[name].At
 	if probed.IsZero() || probed.After(o.Now) || o.Unconfirmed[name] {

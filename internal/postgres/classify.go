@@ -84,10 +84,10 @@ func classifyConnect(err *ConnectError) errclass.Failure {
 		}
 	}
 	// Only the server knows whether the role needs a password, so a missing one is no error before the login.
-	state, isWrongPassword := strings.CutPrefix(failure.Message, states["28P01"].Message)
+	sqlStateSuffix, isWrongPassword := strings.CutPrefix(failure.Message, states["28P01"].Message)
 	if isWrongPassword && err.config.settings["password"] == "" {
 		place := cmp.Or(err.config.options.PasswordPlace, "the URL")
-		failure.Message = "the server requires a password, but no password was found: put it in " + place + state
+		failure.Message = "the server requires a password, but no password was found: put it in " + place + sqlStateSuffix
 	}
 	isRejected := failure.Reason == errclass.ReasonAuthenticationFailed
 	hasVariable := func(setting string) bool { return unexpandedVariable.MatchString(err.config.settings[setting]) }

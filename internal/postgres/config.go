@@ -32,7 +32,7 @@ type Options struct {
 	CA *tlscert.CABundle
 	// Client replaces sslcert and sslkey, and implies at least sslmode=require.
 	Client *tlscert.ClientCertificate
-	// PasswordPlace is where an error message says that a missing password belongs. The default is "the URL".
+	// PasswordPlace completes "put it in ..." in the error for a missing password. The default is "the URL".
 	PasswordPlace string
 }
 

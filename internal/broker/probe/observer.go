@@ -18,11 +18,11 @@ const (
 	maxProbesPerNamespace = maxProbes / 4
 )
 
-// retryInterval replaces a longer interval while an owner is unhealthy or one of its probes fails, so
+// retryInterval caps the probe interval while an owner is unhealthy or one of its probes fails, so
 // that a fix shows soon.
 const retryInterval = time.Minute
 
-// Observer probes targets in the background, once per interval, so that callers never wait for a
+// Observer probes targets periodically in the background, so that callers never wait for a
 // broker. Targets are grouped by owner, a resource's "namespace/name". Probes of the same broker run
 // one at a time. An Observer is safe for concurrent use.
 type Observer struct {

@@ -98,8 +98,8 @@ type Counters struct {
 	// VACUUM and ANALYZE replace them with estimates.
 	Live int64 `json:"live"`
 	Dead int64 `json:"dead"`
-	// Rows is the estimate to display. It is Live after a vacuum or analyze. Until then, as after a
-	// crash, it is at least the catalog's estimate.
+	// Rows is the estimated number of rows, normally Live. If Recounts is 0, for example after a
+	// crash, it is the larger of Live and pg_class.reltuples.
 	Rows int64 `json:"rows"`
 	// Bytes is the total size of the table, including indexes and TOAST data.
 	Bytes int64 `json:"bytes"`

@@ -93,7 +93,7 @@ var transportMetrics = []metric[Transport]{
 	{"transport_stuck_messages", func(t *Transport) *float64 { return count(t.Stuck) },
 		"Messages that have been in flight for longer than the redelivery timeout."},
 	{"transport_oldest_message_age_seconds", func(t *Transport) *float64 { return seconds(t.OldestAge) },
-		"Age of the oldest waiting message."},
+		"Age of the oldest waiting message at the last probe."},
 
 	{"outbox_pending_messages", func(t *Transport) *float64 { return when(t.Outbox, count(t.Pending)) },
 		"Messages that wait in an outbox to be published."},
