@@ -70,10 +70,15 @@ func (d *Decision) recordPruningRuns(jobs PruningJobs) {
 // Outcome returns the result and the message of the run as a whole. An incomplete scan fails the run,
 // whatever the result of its deletion.
 func (r EndedRun) Outcome() (result v1alpha1.RunResult, message string) {
-	if scan := r.Result.Scan; scan != nil && scan.Problem != "" {
-		return v1alpha1.RunFailed, "The scan is incomplete: " + scan.Problem
+	scan := r.Result.Scan
+	if scan == nil || scan.Problem == "" {
+		return r.Result.Result, r.Result.Message
 	}
-	return r.Result.Result, r.Result.Message
+	message = "The scan is incomplete: " + scan.Problem
+	if r.Result.Result == v1alpha1.RunFailed {
+		message = joinSentences(r.Result.Message, message)
+	}
+	return v1alpha1.RunFailed, message
 }
 
 // dropHoldMessage removes the message of a run that was on hold once deletion is no longer delayed. The

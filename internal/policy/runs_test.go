@@ -203,3 +203,10 @@ func TestRecordRuns_KeepsDryRunOutOfPruningStatus(t *testing.T) {
 	must.Equal(t, d.Status.Pruning, nil)
 	must.Equal(t, d.State.PrunedBefore, nil)
 }
+
+func TestOutcome_KeepsBothCausesIfScanAndDeletionFail(t *testing.T) {
+	_, message := EndedRun{Result: &v1alpha1.PruningRun{
+		Result: v1alpha1.RunFailed, Message: "The table is locked.", Scan: &v1alpha1.ScanResult{Problem: "Redis is down."},
+	}}.Outcome()
+	must.Equal(t, message, "The table is locked. The scan is incomplete: Redis is down.")
+}
