@@ -2,6 +2,7 @@ package controllers
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -34,12 +35,15 @@ func (r *Reconciler) observeTransports(ctx context.Context, s *scope) {
 	s.Facts.Probes = results
 }
 
-// paceProbes makes the probes more frequent while the resource waits for a fix. For example, if a
-// backlog blocks pruning, only a probe can show that the backlog has ended.
+// paceProbes makes the probes more frequent while the resource waits for a fix or warns of a backlog.
+// Only a probe can show that a backlog has ended.
 func (r *Reconciler) paceProbes(s *scope, status *v1alpha1.MessagingInboxStatus) {
-	if r.observer != nil {
-		r.observer.SetUnhealthy(client.ObjectKeyFromObject(s.Inbox).String(), needsManualFix(status, s.Facts.Handlers))
+	if r.observer == nil {
+		return
 	}
+	hasBacklog := slices.ContainsFunc(status.Warnings, func(w v1alpha1.Warning) bool { return w.Reason == v1alpha1.ReasonBacklog })
+	unhealthy := hasBacklog || needsManualFix(status, s.Facts.Handlers)
+	r.observer.SetUnhealthy(client.ObjectKeyFromObject(s.Inbox).String(), unhealthy)
 }
 
 // target resolves a queue from its Secrets.

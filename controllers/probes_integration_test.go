@@ -59,22 +59,51 @@ func TestObserve_ReusesInboxConnection(t *testing.T) {
 	mustReportPending(t, inbox, "failed", 2)
 }
 
-func TestObserve_ProbesEveryMinuteWhileNotReady(t *testing.T) {
-	t.Parallel()
-	s := newHarness(t, "schema: {policy: Verify}\n  transports: [{name: orders, type: doctrine, observe: {queue: default}}]")
-	pgtest.ExecuteAt(t, s.target(t), symfony.MessagesTable)
+const (
+	observedWorkQueue = "transports: [{name: orders, type: doctrine, observe: {queue: default}}]"
+	insertOverdue     = `INSERT INTO messenger_messages (body, headers, queue_name, created_at, available_at)
+		VALUES ('', '[]', 'default', '2020-02-02', '2020-02-02')`
+)
+
+// startProbing reconciles until the status has the first probe's result. The returned function lets one
+// minute pass, and waits for a probe that finds the queue changed.
+func (s *harness) startProbing(t *testing.T) (awaitProbeAfterMinute func()) {
+	t.Helper()
 	var elapsed, changes atomic.Int64
-	clock := func() time.Time { return s.now.Add(time.Duration(elapsed.Load())) }
+	start := s.now
+	clock := func() time.Time { return start.Add(time.Duration(elapsed.Load())) }
 	s.observer = probe.NewObserver(observeInterval, clock, func(string) { changes.Add(1) })
 	t.Cleanup(s.observer.Close)
 	s.step(t)
-	must.Equal(t, s.ready(), metav1.ConditionFalse, "Ready without the inbox table")
 	wait.Until(t, "the first probe ends", func() bool { return changes.Load() == 1 })
+	s.step(t)
+	return func() {
+		elapsed.Store(int64(time.Minute))
+		wait.Until(t, "the next probe finds the change", func() bool { return changes.Load() == 2 })
+	}
+}
 
-	pgtest.ExecuteAt(t, s.target(t), `INSERT INTO messenger_messages (body, headers, queue_name, created_at, available_at)
-		VALUES ('', '[]', 'default', '2020-02-02', '2020-02-02')`)
-	elapsed.Store(int64(time.Minute))
-	wait.Until(t, "the next probe finds the message", func() bool { return changes.Load() == 2 })
+func TestObserve_ProbesEveryMinuteWhileNotReady(t *testing.T) {
+	t.Parallel()
+	s := newHarness(t, "schema: {policy: Verify}\n  "+observedWorkQueue)
+	pgtest.ExecuteAt(t, s.target(t), symfony.MessagesTable)
+	awaitProbeAfterMinute := s.startProbing(t)
+	must.Equal(t, s.ready(), metav1.ConditionFalse, "Ready without the inbox table")
+
+	pgtest.ExecuteAt(t, s.target(t), insertOverdue)
+	awaitProbeAfterMinute()
+}
+
+func TestObserve_ProbesEveryMinuteDuringBacklog(t *testing.T) {
+	t.Parallel()
+	s := newHarness(t, observedWorkQueue)
+	pgtest.ExecuteAt(t, s.target(t), symfony.MessagesTable, insertOverdue)
+	awaitProbeAfterMinute := s.startProbing(t)
+	s.mustWarn(t, v1alpha1.ReasonBacklog)
+	must.Equal(t, needsManualFix(&s.inbox.Status, nil), false, "another cause of frequent probes")
+
+	pgtest.ExecuteAt(t, s.target(t), "DELETE FROM messenger_messages")
+	awaitProbeAfterMinute()
 }
 
 func TestObserve_ReportsTransports(t *testing.T) {
