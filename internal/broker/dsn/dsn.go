@@ -67,6 +67,10 @@ func Parse(text string) *DSN {
 	} else {
 		rest = text
 	}
+	// A login can follow the scheme directly, as in redis:password@/redis.sock.
+	if d.Scheme != "" && strings.Contains(rest, "@") {
+		rest = "//" + strings.TrimPrefix(rest, "//")
+	}
 	nodes := []string{rest}
 	if d.Type == redelivery.Redis {
 		nodes = splitRedisNodes(rest)
@@ -130,13 +134,16 @@ func (d *DSN) parseNode(node string) (host, path string) {
 	return authority[at+1:], address[len(authority):]
 }
 
-// cutUnescapedLogin removes a login whose password contains an unescaped /, ? or #. PHP rejects
-// such a DSN, but the password must not end up in the path, which may be printed.
+// cutUnescapedLogin removes a login whose password contains an unescaped /, ? or #. The password
+// must not end up in the path, which may be printed.
 func (d *DSN) cutUnescapedLogin(node string) string {
 	address, hasAuthority := strings.CutPrefix(node, "//")
 	authority := Authority(address)
 	at := strings.LastIndexByte(address, '@')
-	if !hasAuthority || at < len(authority) || !endsInPassword(authority) {
+	// A Redis login needs no colon, and Symfony takes any text before an @ for it.
+	startsRedisLogin := d.Type == redelivery.Redis && !strings.Contains(authority, "@")
+	startsLogin := startsRedisLogin || endsInPassword(authority)
+	if !hasAuthority || at < len(authority) || !startsLogin {
 		return node
 	}
 	d.RawLogins = append(d.RawLogins, address[:at])

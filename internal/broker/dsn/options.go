@@ -95,6 +95,30 @@ func (d *DSN) lookup(name string, sub ...string) (value string, found bool) {
 	return "", false
 }
 
+// Auth returns the login in the auth option of a Redis DSN. The option is a password, a list of an
+// optional user and a password, or a map with the keys user and pass.
+func (d *DSN) Auth() (user, password string) {
+	var list []string
+	for _, option := range d.Query {
+		if option.Name == "auth" && slices.Equal(option.Sub, []string{""}) {
+			list = append(list, option.Value)
+		}
+	}
+	for _, index := range []string{"0", "1"} {
+		if value, found := d.lookup("auth", index); found {
+			list = append(list, value)
+		}
+	}
+	switch len(list) {
+	case 0:
+		return d.Option("auth", "user"), cmp.Or(d.Option("auth", "pass"), d.Option("auth"))
+	case 1:
+		return "", list[0]
+	default:
+		return list[0], list[1]
+	}
+}
+
 // Queues returns the queue names of an AMQP DSN. By default, Symfony names the queue after the
 // exchange in the path, even if an option selects another exchange.
 func (d *DSN) Queues() []string {

@@ -57,9 +57,9 @@ func TestRedis_Cluster(t *testing.T) {
 			mustObserve(t, mustProbe(t, newTarget(t, redelivery.Redis, dsn, probe.Place{})), seededObservation(1))
 		})
 	}
-	t.Run("cluster node without redis_cluster", func(t *testing.T) {
+	t.Run("only one node", func(t *testing.T) {
 		mustFail(t, newTarget(t, redelivery.Redis, "redis://"+delayed.Address()+"/orders/workers", probe.Place{}),
-			probe.ReasonInvalidURL, "redis_cluster=1")
+			probe.ReasonInvalidURL, "list several hosts")
 	})
 	t.Run("missing stream", func(t *testing.T) {
 		mustFail(t, newTarget(t, redelivery.Redis, list(""), probe.Place{Queue: "nothing"}), probe.ReasonQueueNotFound,

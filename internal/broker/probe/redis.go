@@ -171,7 +171,8 @@ func explainRedis(target Target, reply string) *queuestate.Failure {
 	case strings.Contains(reply, "cluster support disabled"):
 		return failed(ReasonInvalidURL, "%s is not a cluster: use a single host in the DSN", broker)
 	case code == "MOVED":
-		return failed(ReasonInvalidURL, "%s is a cluster node: add redis_cluster=1 to the DSN", broker)
+		return failed(ReasonInvalidURL,
+			"%s is a cluster node: list several hosts in the DSN, as in redis://a:6379,redis://b:6379/stream", broker)
 	default:
 		return failed(ReasonUnexpectedError, "%s returned %s: see its log", broker, cmp.Or(redisCode.FindString(reply), "an error"))
 	}

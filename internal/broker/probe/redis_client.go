@@ -68,11 +68,7 @@ func NewRedis(target Target) (redis.UniversalClient, error) {
 	if err != nil {
 		return nil, failed(ReasonInvalidURL, "dbindex in the DSN is not a number")
 	}
-	user, password := target.dsn.Login()
-	if auth := target.option("auth", ""); auth != "" { // takes precedence, as in Symfony
-		user = ""
-		password = auth
-	}
+	user, password := target.dataLogin()
 	options := target.redisOptions(addresses[0], user, password)
 	options.DB = database
 	switch {
@@ -88,6 +84,27 @@ func NewRedis(target Target) (redis.UniversalClient, error) {
 		clusterClient.OnNewNode(func(node *redis.Client) { node.AddHook(nodeLimitHook{}) })
 	}
 	return client, nil
+}
+
+// dataLogin returns the login for the servers that hold the stream. As in Symfony, the auth option
+// overrides the URL's login, except with Sentinel, where it is only the fallback.
+func (t Target) dataLogin() (user, password string) {
+	user, password = t.dsn.Login()
+	authUser, authPassword := t.dsn.Auth()
+	hasLogin := user != "" || password != ""
+	authIsForSentinelsOnly := t.masterName() != "" && hasLogin
+	if authPassword == "" || authIsForSentinelsOnly {
+		return user, password
+	}
+	return authUser, authPassword
+}
+
+// sentinelLogin returns the login for the sentinels: the one in Access, or else the auth option.
+func (t Target) sentinelLogin() (user, password string) {
+	if t.SentinelPassword != "" {
+		return t.SentinelUsername, t.SentinelPassword
+	}
+	return t.dsn.Auth()
 }
 
 func (t Target) redisOptions(address, user, password string) *redis.UniversalOptions {
@@ -113,7 +130,8 @@ func (t Target) masterName() string {
 	return t.option("sentinel", t.option("redis_sentinel", t.option("sentinel_master", "")))
 }
 
-// isCluster reports whether Symfony would treat the DSN as a Redis cluster.
+// isCluster reports whether the DSN names a Redis cluster. Symfony 8.1 refuses redis_cluster, so no
+// message recommends that option.
 func (t Target) isCluster() bool {
 	if t.masterName() != "" {
 		return false
@@ -126,7 +144,7 @@ func (t Target) isCluster() bool {
 // socket path.
 func redisAddresses(target Target) []string {
 	var addresses []string
-	for host := range strings.SplitSeq(target.dsn.Host, ",") {
+	for host := range strings.SplitSeq(target.redisHost(), ",") {
 		if host = strings.TrimSpace(host); host != "" {
 			addresses = append(addresses, redisAddress(host))
 		}
@@ -138,10 +156,23 @@ func redisAddresses(target Target) []string {
 		addresses = append(addresses, redisAddress(host))
 	}
 	slices.Sort(addresses)
-	if socket := target.dsn.Path; len(addresses) == 0 && socket != "" {
+	// A relative path is no socket. It could be a login that lacks its @, and addresses are printed.
+	if socket := target.dsn.Path; len(addresses) == 0 && strings.HasPrefix(socket, "/") {
 		addresses = append(addresses, socket)
 	}
 	return addresses
+}
+
+// redisHost returns the URL's host part. As in Symfony, the port option applies only to a single host
+// without a port.
+func (t Target) redisHost() string {
+	port := t.dsn.Option("port")
+	_, notNumber := strconv.ParseUint(port, 10, 16)
+	isSingleHost := t.dsn.Host != "" && !strings.Contains(t.dsn.Host, ",")
+	if notNumber != nil || !isSingleHost {
+		return t.dsn.Host
+	}
+	return withPort(t.dsn.Host, port)
 }
 
 func redisAddress(host string) string {

@@ -140,7 +140,8 @@ func (t Target) findMaster(ctx context.Context) (string, error) {
 
 // askSentinel returns the master's address. Errors never quote the reply, which could echo the password.
 func (t Target) askSentinel(ctx context.Context, address string) (string, error) {
-	client := redis.NewSentinelClient(t.redisOptions(address, t.SentinelUsername, t.SentinelPassword).Simple())
+	user, password := t.sentinelLogin()
+	client := redis.NewSentinelClient(t.redisOptions(address, user, password).Simple())
 	defer func() { _ = client.Close() }()
 	found, err := client.GetMasterAddrByName(ctx, t.masterName()).Result()
 	switch {

@@ -79,6 +79,33 @@ func TestRedis_CountsMessagesByState(t *testing.T) {
 	}
 }
 
+func TestRedis_ReadsLoginAndPortLikeSymfony(t *testing.T) {
+	t.Parallel()
+	server := brokers.RunRedis(t)
+	client := server.Client()
+	seedOrders(t, client)
+	redisDo(t, client, "ACL SETUSER app on >lantern ~* +@all")
+	redisDo(t, client, "CONFIG SET requirepass hunter2")
+	socket := strings.TrimPrefix(server.SocketURL(), "redis://")
+	host, port, _ := strings.Cut(server.Address(), ":")
+	for name, dsn := range map[string]string{
+		"password without slashes": "redis:hunter2@" + socket,
+		"user without slashes":     "redis:app:lantern@" + socket,
+		"auth list":                server.URL() + "?auth[]=app&auth[]=lantern",
+		"auth list without user":   server.URL() + "?auth[]=hunter2",
+		"auth list with indexes":   server.URL() + "?auth[1]=lantern&auth[0]=app",
+		"auth map":                 server.URL() + "?auth[user]=app&auth[pass]=lantern",
+		"auth overrides login":     "redis://app:wrong@" + server.Address() + "?auth=hunter2",
+		"port option":              "redis://hunter2@" + host + "?port=" + port,
+		"port overrides option":    "redis://hunter2@" + server.Address() + "?port=1",
+	} {
+		t.Run(name, func(t *testing.T) {
+			target := newTarget(t, redelivery.Redis, dsn, probe.Place{Queue: "orders", Group: "workers"})
+			mustObserve(t, mustProbe(t, target), seededObservation(1))
+		})
+	}
+}
+
 // Symfony creates a renamed or recreated group at the start of the stream.
 func TestRedis_RedeliversRetainedEntries(t *testing.T) {
 	t.Parallel()

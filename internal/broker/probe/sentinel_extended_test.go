@@ -180,3 +180,30 @@ func TestRedis_SentinelLogin(t *testing.T) {
 		})
 	}
 }
+
+func TestRedis_SentinelLoginFromDSN(t *testing.T) {
+	t.Parallel()
+	start := func(options brokers.SentinelOptions) (address string) {
+		sentinel := brokers.RunRedisSentinel(t, options)
+		master := currentMaster(t, sentinel).Client()
+		seedOrders(t, master)
+		redisDo(t, master, "ACL SETUSER both on >lantern ~* +@all")
+		redisDo(t, master, "CONFIG SET requirepass data")
+		return sentinel.Address()
+	}
+	open := start(brokers.SentinelOptions{})
+	locked := start(brokers.SentinelOptions{Password: "opensesame", Users: []string{"both on >lantern +@all"}})
+	for name, test := range map[string]struct{ dsn, sentinelPassword string }{
+		"login for master, auth for sentinels": {"redis://:data@" + locked + "?auth=opensesame", ""},
+		"auth for both":                        {"redis://" + locked + "?auth[]=both&auth[]=lantern", ""},
+		"auth with open sentinels":             {"redis://" + open + "?auth=data", ""},
+		"login without slashes":                {"redis:data@?host[" + open + "]", ""},
+		"port option":                          {"redis://data@" + strings.Replace(open, ":", "?port=", 1), ""},
+		"sentinel-password overrides auth":     {"redis://" + locked + "?auth=data", "opensesame"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			target := withLogin(t, test.dsn+"&sentinel=mymaster&stream=orders&group=workers", "", test.sentinelPassword)
+			mustObserve(t, mustProbe(t, target), seededObservation(1))
+		})
+	}
+}

@@ -62,7 +62,7 @@ type Access struct {
 	Dialer egress.Dialer
 	CA     *tlscert.CABundle
 	Client *tlscert.ClientCertificate
-	// The Sentinel login is never sent to data nodes, and the URL's login never to sentinels.
+	// The Sentinel login replaces the DSN's auth option for sentinels. It is never sent to data nodes.
 	SentinelUsername, SentinelPassword string
 }
 
@@ -115,8 +115,8 @@ func (t Target) dialed() string {
 func (t Target) hostname() string { return (&url.URL{Host: t.dsn.Host}).Hostname() }
 
 func (t Target) hosts() string {
-	if t.Type == redelivery.Redis && t.dsn.Host == "" {
-		return strings.Join(redisAddresses(t), ",")
+	if t.Type == redelivery.Redis {
+		return cmp.Or(t.redisHost(), strings.Join(redisAddresses(t), ","))
 	}
 	return t.dsn.Host
 }

@@ -1,6 +1,7 @@
 package probe
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -122,6 +123,11 @@ func TestTarget_BrokerKeySeparatesNamespaces(t *testing.T) {
 func TestTarget_Keyspace(t *testing.T) {
 	for url, want := range map[string]string{
 		"redis://mq:6379/failed":                                    "redis://mq:6379",
+		"redis://mq/failed?port=6380":                               "redis://mq:6380",
+		"redis://[::1]/failed?port=6380":                            "redis://[::1]:6380",
+		"redis://mq:6379/failed?port=6380":                          "redis://mq:6379",
+		"redis://a,redis://b/failed?port=6380":                      "redis://a,b",
+		"redis:hunter2@/redis.sock":                                 "redis:///redis.sock",
 		"redis://mq:6379/failed?dbindex=0":                          "redis://mq:6379",
 		"redis://app:hunter2@mq:6379/failed?dbindex=01&auth=secret": "redis://mq:6379?dbindex=1",
 		"redis://mq:26379/failed?sentinel_master=shop":              "redis://mq:26379?sentinel_master=shop",
@@ -129,4 +135,66 @@ func TestTarget_Keyspace(t *testing.T) {
 	} {
 		must.Equal(t, must.Get(NewTarget("failed", redelivery.Redis, url, Place{})).Or(t).Keyspace(), want)
 	}
+}
+
+// dsnForms combines each scheme with each way to write an address and to place a PASSWORD.
+func dsnForms(schemes ...string) []string {
+	var forms []string
+	for _, scheme := range schemes {
+		for _, address := range []string{
+			"127.0.0.1:1/orders?", "127.0.0.1?port=1&", "/missing/redis.sock?", "127.0.0.1:1?sentinel=m&",
+			"?host[127.0.0.1:1]&sentinel=m&",
+		} {
+			for _, start := range []string{scheme + ":", scheme + "://"} {
+				for _, login := range []string{"PASSWORD@", ":PASSWORD@", "app:PASSWORD@"} {
+					forms = append(forms, start+login+address)
+				}
+				for _, option := range []string{"auth", "auth[]=app&auth[]", "auth[pass]", "password"} {
+					forms = append(forms, start+address+option+"=PASSWORD")
+				}
+			}
+		}
+	}
+	return forms
+}
+
+// probeOutput returns all printable text about a broker that is down, or the error of NewTarget.
+func probeOutput(t *testing.T, transportType redelivery.Type, url string) string {
+	t.Helper()
+	target, err := NewTarget("orders", transportType, url, Place{})
+	if err != nil {
+		return err.Error()
+	}
+	target.managementPort = "1"
+	target.Timeout = time.Minute
+	_, err = Probe(t.Context(), target)
+	stream, _, group := target.StreamKeys()
+	return fmt.Sprintln(target, target.Keyspace(), stream, group, err)
+}
+
+// The only permitted difference is the constant refusal of a password with an unescaped separator.
+func TestProbe_OutputIsIndependentOfPassword(t *testing.T) {
+	refusal := probeOutput(t, redelivery.Redis, "redis://a/b@host")
+	for transportType, forms := range map[redelivery.Type][]string{
+		redelivery.AMQP: dsnForms("amqp", "amqps", "http", "https"),
+		redelivery.Redis: append(dsnForms("redis", "rediss", "valkey", "valkeys"),
+			"redis:PASSWORD@127.0.0.1:1,redis://app:PASSWORD@127.0.0.1:2?sentinel=m"),
+	} {
+		for _, form := range forms {
+			want := probeOutput(t, transportType, strings.ReplaceAll(form, "PASSWORD", "hunter2"))
+			for _, password := range []string{"6379", "a%2Fb", "a:b", "a@b", "/a/b", "a?b", "a#b", "a,b"} {
+				got := probeOutput(t, transportType, strings.ReplaceAll(form, "PASSWORD", password))
+				isRefused := got == refusal && strings.ContainsAny(password, "@/?#,")
+				if !isRefused {
+					must.Equal(t, got, want, form, password)
+				}
+			}
+		}
+	}
+}
+
+func TestProbe_OmitsRedisLoginWithoutAddress(t *testing.T) {
+	output := probeOutput(t, redelivery.Redis, "redis:app:hunter2")
+	must.Contain(t, output, "names no host")
+	must.Equal(t, strings.Contains(output, "hunter2"), false, output)
 }
