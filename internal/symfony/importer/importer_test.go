@@ -49,6 +49,36 @@ func TestImport_ConvertsOptions(t *testing.T) {
 	}
 }
 
+func TestImport_ObservesAMQPTransportOnlyIfItHasQueue(t *testing.T) {
+	for transport, observed := range map[string]bool{
+		"dsn: 'amqp://h', options: {queues: false}":                    false,
+		"dsn: 'amqp://h', options: {queues: []}":                       false,
+		"dsn: 'amqp://h', options: {queues: {}}":                       false,
+		"dsn: 'amqp://h?queues=false', options: {queues: {q: ~}}":      false,
+		"dsn: 'amqp://h', options: {queues: true}":                     true,
+		"dsn: 'amqp://h', options: {queues: ~}":                        true,
+		"dsn: 'amqp://h?queues[q][flags]=2', options: {queues: false}": true,
+	} {
+		result, _ := render(t, load(t, "a: {"+transport+"}"), Options{})
+		must.Equal(t, result.Spec.Transports[0].Observe != nil, observed, transport)
+	}
+}
+
+func TestImport_IsIndependentOfRedisPassword(t *testing.T) {
+	for _, form := range []string{
+		"redis://PASSWORD@h/s", "redis://app:PASSWORD@h/s", "redis:PASSWORD@/redis.sock?stream=s",
+		"redis:PASSWORD@?host[h:26379]&sentinel=m&stream=s", "redis://h/s?auth[]=app&auth[]=PASSWORD",
+	} {
+		output := func(password string) string {
+			result, text := render(t, load(t, "a: '"+strings.ReplaceAll(form, "PASSWORD", password)+"'"), Options{})
+			return text + result.Messages()
+		}
+		for _, password := range []string{"a/b/c/d", "1/b/c/d", "a?b", "a#b"} {
+			must.Equal(t, output(password), output("hunter2"), form, password)
+		}
+	}
+}
+
 func TestImport_AssertsAbsenceOnlyIfComplete(t *testing.T) {
 	for _, transports := range []string{
 		"a: {dsn: 'doctrine://default', inbox: true}",

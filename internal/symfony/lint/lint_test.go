@@ -63,6 +63,8 @@ func TestRun_ReportsEachMistakeOnce(t *testing.T) {
 			orders("serializer: app.gzip, claim_check: {cache_pool: claims}"), // not scanned
 			transports("failed: {serializer: messenger.transport.interop_serializer, claim_check: false}"),
 			"messenger: {serializer: {default_serializer: a}, transports: {failed: {serializer: messenger.transport.symfony_serializer}}}",
+			transports("a: 'amqp://h', b: {dsn: 'amqp://h', options: {queues: false}}, c: {dsn: 'amqp://h', options: {queues: false}}"),
+			transports("a: 'amqp://h', b: {dsn: 'amqp://h', options: {queues: []}}"),
 			transports("nightly: 'schedule://nightly'"),
 			"messenger: {buses: {main: {default_middleware: allow_no_handlers}}}",
 			"messenger: {buses: {query: {default_middleware: false, middleware: [handle_message]}}}",

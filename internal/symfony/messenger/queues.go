@@ -14,7 +14,8 @@ import (
 // Queue locates a queue on its broker. Only Doctrine sets Table, and only Redis sets Group.
 type Queue struct{ Name, Table, Group Value }
 
-// Queues returns the queues that the transport consumes, or nil if they are unknown for its type.
+// Queues returns the queues that the transport consumes. It returns nil if the transport only
+// publishes, or if the queues are unknown for its type.
 func (t *Transport) Queues() []Queue {
 	switch t.Type {
 	case redelivery.Doctrine:
@@ -43,6 +44,9 @@ func (t *Transport) Queues() []Queue {
 // amqpQueues returns the entries of the queues options. By default, Symfony names the queue after
 // the exchange in the DSN's path, even if an option selects another exchange.
 func (t *Transport) amqpQueues() []Value {
+	if t.onlyPublishes() {
+		return nil
+	}
 	var queues []Value
 	for _, option := range t.options {
 		if option.name != "queues" {
@@ -60,6 +64,14 @@ func (t *Transport) amqpQueues() []Value {
 		return []Value{{Key: t.DSN.Key, At: t.DSN.At, name: exchange}}
 	}
 	return queues
+}
+
+// onlyPublishes reports whether an AMQP transport has no queue, because queues is false or empty.
+func (t *Transport) onlyPublishes() bool {
+	queues := t.Option("queues")
+	isKnown := queues.IsSet() && !queues.IsUnknown()
+	hasQueue := len(queues.children) > 0 || queues.IsTrue()
+	return t.Type == redelivery.AMQP && isKnown && !hasQueue
 }
 
 var (
@@ -94,7 +106,7 @@ func (t *Transport) BrokerID() string {
 // QueueIDs returns an id for each queue, which is equal only for the same queue. The ids must not
 // be printed.
 func (t *Transport) QueueIDs() []string {
-	if !t.Type.HasBroker() || t.DSN.text == "" {
+	if !t.Type.HasBroker() || t.DSN.text == "" || t.onlyPublishes() {
 		return nil
 	}
 	var ids []string
