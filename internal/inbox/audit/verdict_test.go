@@ -51,6 +51,7 @@ func TestEvaluate_RequiresEvidence(t *testing.T) {
 		"emptied since":        {func(i *input) { i.oldest = sent.Add(time.Hour) }, Unknown, "off or emptied"},
 		"complete":             {func(i *input) { i.completeSince = sent.Add(-time.Hour) }, NotHandled, ""},
 		"restored since":       {func(i *input) { i.completeSince = sent.Add(time.Hour) }, Unknown, "a loss or a restore"},
+		"idle for a week":      {func(i *input) { i.renewed, i.completeSince = true, sent }, Unknown, "an idle transport"},
 		"complete within skew": {func(i *input) { i.completeSince = sent.Add(-time.Minute) }, Unknown, "a loss or a restore"},
 		"old, renewed":         {func(i *input) { i.renewed, i.retention, i.oldest = true, day, now }, NotHandled, ""},
 		"renewed, emptied":     {func(i *input) { i.renewed, i.oldest = true, time.Time{} }, Unknown, "off or emptied"},
