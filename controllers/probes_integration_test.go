@@ -96,7 +96,7 @@ func TestObserve_ProbesEveryMinuteWhileNotReady(t *testing.T) {
 
 func TestObserve_ProbesEveryMinuteDuringBacklog(t *testing.T) {
 	t.Parallel()
-	s := newHarness(t, observedWorkQueue)
+	s := newHarness(t, "retention: {applicationPeriod: 36500d}\n  "+observedWorkQueue) // The backlog does not block pruning.
 	pgtest.ExecuteAt(t, s.target(t), symfony.MessagesTable, insertOverdue)
 	awaitProbeAfterMinute := s.startProbing(t)
 	s.mustWarn(t, v1alpha1.ReasonBacklog)
