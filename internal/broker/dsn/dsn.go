@@ -158,6 +158,17 @@ func Authority(address string) string {
 	return address
 }
 
+// HasInvalidPort reports whether a host's port is not a number. Such a host must not be printed, because
+// it may be the user:password of a DSN that was cut off before its @.
+func (d *DSN) HasInvalidPort() bool {
+	for host := range strings.SplitSeq(d.Host, ",") {
+		if endsInPassword(strings.TrimSpace(host)) {
+			return true
+		}
+	}
+	return false
+}
+
 // endsInPassword reports whether authority is a truncated user:password rather than host:port.
 func endsInPassword(authority string) bool {
 	hasWholeLogin := strings.Contains(authority, "@")

@@ -89,6 +89,9 @@ func NewTarget(name string, transportType redelivery.Type, rawURL string, place 
 		return Target{}, failed(ReasonInvalidURL,
 			"the URL is not valid for a transport of type %s: use the transport's DSN", transportType)
 	}
+	if needsURL && target.dsn.HasInvalidPort() {
+		return Target{}, failed(ReasonInvalidURL, "the URL's port is not a number: check that the URL is complete")
+	}
 	if timeout := target.duration(redelivery.RedeliverTimeout); timeout != nil {
 		target.RedeliverTimeout = *timeout
 	}

@@ -198,3 +198,13 @@ func TestProbe_OmitsRedisLoginWithoutAddress(t *testing.T) {
 	must.Contain(t, output, "names no host")
 	must.Equal(t, strings.Contains(output, "hunter2"), false, output)
 }
+
+func TestProbe_RefusesURLThatEndsInsidePassword(t *testing.T) {
+	for url, transportType := range map[string]redelivery.Type{
+		"amqp://app:hunter2": redelivery.AMQP, "https://app:hunter2": redelivery.AMQP, "redis://:hunter2": redelivery.Redis,
+	} {
+		output := probeOutput(t, transportType, url)
+		must.Contain(t, output, "port is not a number")
+		must.Equal(t, strings.Contains(output, "hunter2"), false, output)
+	}
+}
