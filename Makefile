@@ -94,8 +94,8 @@ test: dependencies ## Run the unit tests, and the integration tests against Post
 # .github/workflows/test.yaml lists the same parts.
 .PHONY: test-all
 test-all: ## Run make test and every other check, including the end-to-end tests.
-	@hack/run-parts test dependencies test-extended test-race test-model test-faults test-chart test-versions \
-		test-node test-e2e \
+	@hack/run-parts test dependencies test-extended test-symfony test-race test-model test-faults test-chart \
+		test-versions test-node test-e2e \
 		--meanwhile fmt-check check-generated lint coverage test-tools test-alerts test-site
 
 .PHONY: check
@@ -123,6 +123,13 @@ fuzz: ## Run every fuzz test with FUZZTIME random inputs (default: 50000x).
 .PHONY: test-extended
 test-extended: ## Run the tests with other servers, faults and large inputs.
 	@selection=$$(hack/select-extended) && $(with_api_server) $(GOTESTSUM) $(BOTH_TIERS) $$selection
+
+# Each test runs in its package's directory, so the path must be absolute.
+# -count=1 is needed, because the test cache does not see the files that PHP reads.
+.PHONY: test-symfony
+test-symfony: override export SYMFONY_AUTOLOAD := $(abspath $(SYMFONY_AUTOLOAD))
+test-symfony: ## Run the tests that use PHP, with Debian's Symfony or the autoloader SYMFONY_AUTOLOAD.
+	@selection=$$(hack/select-extended --php) && $(GOTESTSUM) -count=1 $(BOTH_TIERS) $$selection
 
 # The packages that share memory between goroutines. The pruner does so only to cancel a statement.
 # The histories run one writer at a time, so they are left out.

@@ -24,7 +24,7 @@ jobs:
         include:
         # The parts of "make test-all".
         - {name: test, targets: test}
-        - {name: extended, targets: dependencies test-extended}
+        - {name: extended, targets: dependencies test-extended test-symfony}
         - {name: static, targets: dependencies fmt-check check-generated lint coverage test-tools test-site}
         - {name: race, targets: dependencies test-race}
         - {name: faults, targets: dependencies test-model test-faults}

@@ -2,7 +2,7 @@
 // Prints the SQL that migrates a database to Symfony 8.2's inbox table, as migrations:diff would.
 // The table name is the argument, and the database URL is read from standard input.
 
-require 'Doctrine/DBAL/autoload.php';
+require_once __DIR__.'/../../../test/symfony/testdata/autoload.php';
 
 use Doctrine\DBAL\DriverManager;
 use Doctrine\DBAL\Schema\Schema;

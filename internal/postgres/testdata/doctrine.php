@@ -1,8 +1,7 @@
 <?php
 // Reads one DATABASE_URL per line and prints Doctrine's connection parameters as JSON.
 
-require '/usr/share/php/Doctrine/DBAL/autoload.php';
-require '/usr/share/php/Symfony/Component/DependencyInjection/autoload.php';
+require_once __DIR__.'/../../../test/symfony/testdata/autoload.php';
 
 use Doctrine\DBAL\Exception\MalformedDsnException;
 use Doctrine\DBAL\Tools\DsnParser;

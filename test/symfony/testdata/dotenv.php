@@ -5,7 +5,7 @@
 
 use Symfony\Component\Dotenv\Dotenv;
 
-require '/usr/share/php/Symfony/Component/Dotenv/autoload.php';
+require_once __DIR__.'/autoload.php';
 
 while (($line = fgets(STDIN)) !== false) {
     $question = json_decode($line, true);

@@ -7,9 +7,7 @@ use Symfony\Component\Config\FileLocator;
 use Symfony\Component\DependencyInjection\ContainerBuilder;
 use Symfony\Component\DependencyInjection\Loader\YamlFileLoader;
 
-foreach (['Component/DependencyInjection', 'Component/Config', 'Component/Yaml'] as $package) {
-    require "/usr/share/php/Symfony/$package/autoload.php";
-}
+require_once __DIR__.'/autoload.php';
 error_reporting(E_ALL & ~E_USER_DEPRECATED & ~E_DEPRECATED);
 
 while (($line = fgets(STDIN)) !== false) {

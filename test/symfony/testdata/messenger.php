@@ -6,9 +6,7 @@
 use Symfony\Bundle\FrameworkBundle\DependencyInjection\Configuration;
 use Symfony\Component\Config\Definition\ArrayNode;
 
-foreach (['Component/DependencyInjection', 'Bundle/FrameworkBundle', 'Component/Messenger', 'Component/Yaml'] as $package) {
-    require "/usr/share/php/Symfony/$package/autoload.php";
-}
+require_once __DIR__.'/autoload.php';
 error_reporting(E_ALL & ~E_USER_DEPRECATED & ~E_DEPRECATED);
 
 /** The node is cached, because building the whole tree takes 20 ms. */

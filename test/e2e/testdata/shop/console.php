@@ -31,13 +31,7 @@ use Symfony\Component\Messenger\Stamp\MessageIdStamp;
 use Symfony\Component\Messenger\Transport\Serialization\PhpSerializer;
 use Symfony\Component\Messenger\Worker;
 
-require_once 'Doctrine/DBAL/autoload.php';
-require_once 'Symfony/Component/DependencyInjection/autoload.php';
-require_once 'Symfony/Component/ErrorHandler/autoload.php';
-require_once 'Symfony/Component/EventDispatcher/autoload.php';
-require_once 'Symfony/Component/Messenger/autoload.php';
-require_once 'Symfony/Component/Messenger/Bridge/Doctrine/autoload.php';
-require_once 'Symfony/Component/HttpKernel/autoload.php';
+require_once __DIR__.'/../../../symfony/testdata/autoload.php';
 require_once __DIR__.'/MessageIdStamp.php';
 require_once __DIR__.'/InboxMiddleware.php';
 
