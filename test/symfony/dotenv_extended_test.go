@@ -30,6 +30,10 @@ var dotenvFiles = [][]string{
 	{"MESSENGER_TRANSPORT_DSN=amqp://guest:guest@localhost:5672/%2f/messages\n"},
 	{"A=\"${G:-x}\"\nB=${M:=y}\nC=$M\n"},
 	{"A=one\nB=b", "A=${A}two\nC=$A", "D=$A$B"},
+	{"A=one", "A=${A}two"},
+	{"URL=redis://${HOST}/orders\nHOST=localhost", "HOST=redis"},
+	{"M=\nA=${M:=y}\nB=$M"},
+	{"PASSWORD=pa$$word"},
 	{"G=file\nA=$G", "B=$G"},
 	{"A= 1"}, {"A =1"}, {"export A"}, {"A"}, {"1A=1"}, {"A=a b"}, {"A=\"a"}, {"A='a"}, {"A=${B"}, {"A=${B-x}"},
 	{"A='a''b'\"c\"d\n"}, {"A=\"a\\\"b\\nc\\\\d\\$G\"\n"}, {"A=a\\ b\n"}, {"A=\\$G\\\\$G\n"},
@@ -56,11 +60,64 @@ func dotenvInputs() (inputs []dotenvInput) {
 		}
 		inputs = append(inputs, dotenvInput{Given: map[string]string{"G": "given"}, Files: []string{"A=first\n", text.String()}})
 	}
-	return slices.DeleteFunc(inputs, refersAhead)
+	return inputs
+}
+
+// oldDotenvDifferences names the kinds of input that Symfony 5.4 reads differently from 8.1. We follow 8.1.
+var oldDotenvDifferences = map[string]func(text string) bool{
+	"a reference to a later line":            refersAhead,
+	"a default that is assigned with :=":     matches(`\$\{?\w*:=`),
+	"a name that starts with __":             matches(`__`),
+	"unquoted spaces and a double backslash": hasUnquotedSpacesAnd(`\\\\`),
+	"unquoted spaces and a literal $":        hasUnquotedSpacesAnd(`\$([^{A-Za-z]|\{[^A-Za-z]|\{?$)`),
+}
+
+// dotenvLimits names the kinds of input that we read as Symfony 5.4 does, and 8.1 does not. Symfony 8.1
+// removes the quotes first, and then expands all values repeatedly. docs/guides/import.md lists these limits.
+var dotenvLimits = map[string]func(text string) bool{
+	"a reference directly after $ or ${":                         matches(`\$\{?\$[{A-Z_]`),
+	"a name that touches a quote":                                matches(`\$\{?\w*['"]+[\w{$:]`),
+	"a self-reference to a variable that another line also uses": sharesSelfReference,
+}
+
+func matches(pattern string) func(string) bool { return regexp.MustCompile(pattern).MatchString }
+
+func hasUnquotedSpacesAnd(pattern string) func(string) bool {
+	hasSpaces := matches(`^([^'"]|\\['"]|'[^']*'|"[^"]*")*[ \t]\S`)
+	hasPattern := matches(pattern)
+	return func(text string) bool {
+		return slices.ContainsFunc(strings.Split(text, "\n"), func(line string) bool { return hasSpaces(line) && hasPattern(line) })
+	}
+}
+
+var (
+	selfReference = regexp.MustCompile(`(?m)^\s*A=.*\$\{?A\b`)
+	lineWithA     = regexp.MustCompile(`(?m)^(\s*A=|.*\$\{?A\b)`)
+)
+
+// sharesSelfReference reports whether A refers to itself, and occurs in more lines than that one and its
+// first assignment. No other variable of the inputs refers to itself.
+func sharesSelfReference(text string) bool {
+	return selfReference.MatchString(text) && len(lineWithA.FindAllString(text, -1)) > 2
+}
+
+// expandsAfterLoading reports whether the installed Symfony resolves a reference to a later line.
+func expandsAfterLoading(t *testing.T) bool {
+	t.Helper()
+	results := runPHP[dotenvResult](t, "dotenv.php", []dotenvInput{{Files: []string{"A=$B\nB=later"}}})
+	return results[0].Variables["A"] == "later"
 }
 
 func TestDotenv_MatchesSymfony(t *testing.T) {
+	excluded := oldDotenvDifferences
+	if expandsAfterLoading(t) {
+		excluded = dotenvLimits
+	}
 	inputs := dotenvInputs()
+	for _, isOfKind := range excluded {
+		inputs = slices.DeleteFunc(inputs, func(input dotenvInput) bool { return isOfKind(strings.Join(input.Files, "\n")) })
+	}
+	t.Logf("comparing %d inputs", len(inputs))
 	var accepted, different int
 	for i, symfony := range runPHP[dotenvResult](t, "dotenv.php", inputs) {
 		input := inputs[i]
@@ -89,10 +146,8 @@ func TestDotenv_MatchesSymfony(t *testing.T) {
 
 var dotenvReference = regexp.MustCompile(`\$\{?(\w+)`)
 
-// refersAhead reports whether a later line may assign a referenced variable. Symfony 5.4 expands each
-// line at once, so test/corpus compares that case with 7.4.
-func refersAhead(input dotenvInput) bool {
-	text := strings.Join(input.Files, "\n")
+// refersAhead reports whether a later line may assign a referenced variable.
+func refersAhead(text string) bool {
 	return slices.ContainsFunc(dotenvReference.FindAllStringSubmatchIndex(text, -1), func(match []int) bool {
 		_, later, _ := strings.Cut(text[match[1]:], "\n")
 		return strings.Contains(later, text[match[2]:match[3]]+"=")

@@ -1,6 +1,7 @@
 package messenger
 
 import (
+	"cmp"
 	"maps"
 	"regexp"
 	"strings"
@@ -12,6 +13,8 @@ type Dotenv struct {
 	given       map[string]string
 	assignments []*assignment
 	latest      map[string]*assignment
+	// defaults holds the values of ${NAME:=default}. Later references see them, but the application does not.
+	defaults map[string]*assignment
 
 	depth, size int
 }
@@ -35,7 +38,7 @@ type assignment struct {
 // NewDotenv returns a Dotenv in which the given variables override all files, as the real
 // environment does in Symfony.
 func NewDotenv(given map[string]string) *Dotenv {
-	return &Dotenv{given: given, latest: map[string]*assignment{}}
+	return &Dotenv{given: given, latest: map[string]*assignment{}, defaults: map[string]*assignment{}}
 }
 
 // Variables returns the variables from all files, merged with the given variables. A variable that
@@ -134,7 +137,7 @@ func (d *Dotenv) lookup(from *assignment, v variable) string {
 	}
 	assignsDefault := v.name != from.name && strings.HasPrefix(v.fallback, ":=")
 	if value == "" && assignsDefault {
-		d.latest[v.name] = &assignment{isExpanded: true, value: v.fallback[2:]}
+		d.defaults[v.name] = &assignment{isExpanded: true, value: v.fallback[2:]}
 	}
 	d.size += len(value)
 	return value
@@ -143,7 +146,7 @@ func (d *Dotenv) lookup(from *assignment, v variable) string {
 // lookupInFiles returns the value that the files assign to a reference. If they assign none, it
 // records the reference as unset and returns "".
 func (d *Dotenv) lookupInFiles(from *assignment, v variable) string {
-	target := d.latest[v.name]
+	target := cmp.Or(d.defaults[v.name], d.latest[v.name])
 	if v.name == from.name {
 		target = from.earlier
 	}
@@ -172,7 +175,7 @@ type dotenvReader struct {
 }
 
 var (
-	assignmentPattern = regexp.MustCompile(`^(?:export[ \t]+)?(_?[A-Za-z][A-Za-z0-9_]*)=`)
+	assignmentPattern = regexp.MustCompile(`^(?:export[ \t]+)?(_*[A-Za-z][A-Za-z0-9_]*)=`)
 	emptyPattern      = regexp.MustCompile(`^[ \t]*(?:#[^\n]*)?(?:\n|$)`)
 	blankPattern      = regexp.MustCompile(`^(?:\s+|#[^\n]*)+`)
 	spacePattern      = regexp.MustCompile(`\s`)
@@ -285,7 +288,7 @@ func (r *dotenvReader) unquoted() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if space := spacePattern.FindStringIndex(value); space != nil && resolved == value {
+	if space := spacePattern.FindStringIndex(value); space != nil && !strings.Contains(value, "$") {
 		r.offset += space[0]
 		return "", r.fail("a value with spaces must be in quotes")
 	}
@@ -294,7 +297,7 @@ func (r *dotenvReader) unquoted() (string, error) {
 }
 
 // variablePattern matches a variable reference or the start of a command, with any leading backslashes.
-var variablePattern = regexp.MustCompile(`(\\*)\$(\(|(\{)?(_?[A-Za-z][A-Za-z0-9_]*)?(:[-=][^}]*)?(\})?)`)
+var variablePattern = regexp.MustCompile(`(\\*)\$(\(|(\{)?(_*[A-Za-z][A-Za-z0-9_]*)?(:[-=][^}]*)?(\})?)`)
 
 // resolve expands $NAME, ${NAME} and ${NAME:-default}. A backslash escapes a dollar sign or another
 // backslash.

@@ -78,6 +78,15 @@ func TestDotenv_ExpandsAfterAllFiles(t *testing.T) {
 	}
 }
 
+// Symfony 5.4 reads these lines differently, so the comparison with Debian's packages omits them.
+func TestDotenv_FollowsSymfony81(t *testing.T) {
+	got := readDotenv(t, "A=${UNSET:=default}\nB=$UNSET\n__C=5 $\nD=$__C").Dotenv
+	want := map[string]string{"A": "default", "B": "default", "__C": "5 $", "D": "5 $", "GIVEN": "given"}
+	if !maps.Equal(got, want) {
+		t.Errorf("got  %q\nwant %q", got, want)
+	}
+}
+
 func TestDotenv_BoundsExpansion(t *testing.T) {
 	var chain strings.Builder
 	for i := range 2 * maxDepth {

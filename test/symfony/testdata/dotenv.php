@@ -10,11 +10,17 @@ require_once __DIR__.'/autoload.php';
 while (($line = fgets(STDIN)) !== false) {
     $question = json_decode($line, true);
     [$_ENV, $_SERVER] = [$question['given'] ?? [], []];
+    // PHP deletes each temporary file when its handle is released.
+    $handles = [];
+    $paths = [];
+    foreach ($question['files'] as $text) {
+        $handle = tmpfile();
+        fwrite($handle, $text);
+        $handles[] = $handle;
+        $paths[] = stream_get_meta_data($handle)['uri'];
+    }
     try {
-        foreach ($question['files'] as $file) {
-            $dotenv = new Dotenv();
-            $dotenv->populate($dotenv->parse($file)); // what load() does with a file
-        }
+        (new Dotenv())->load(...$paths);
         unset($_ENV['SYMFONY_DOTENV_VARS']);
         $answer = ['variables' => (object) $_ENV];
     } catch (Throwable $refused) {
