@@ -99,13 +99,18 @@ func TestLoad_MergesLikeSymfony(t *testing.T) {
 	}
 }
 
-var retryDefaults = map[string]string{"max_retries": "3", "delay": "1000", "multiplier": "2", "max_delay": "0"}
+// transportDefaults holds the values that Symfony gives to unset keys, by the last key of their path.
+var transportDefaults = map[string]string{
+	"max_retries": "3", "delay": "1000", "multiplier": "2", "max_delay": "0", "jitter": "0.1",
+	// Symfony 8.2 adds these.
+	"sign": "false", "priority": "0", "enabled": "false", "table_name": "messenger_inbox", "retention": "604800",
+}
 
 // differs compares the values that the commands use.
 func differs(config *messenger.Configuration, want leaf) bool {
 	switch key := want.Path[len(want.Path)-1]; want.Path[0] {
 	case "transports", "failure_transport", "default_bus":
-		isDefault := !config.Get(want.Path...).IsSet() && want.Text == retryDefaults[key]
+		isDefault := !config.Get(want.Path...).IsSet() && want.Text == transportDefaults[key]
 		return !isDefault && want.contradicts(config.Value)
 	case "buses":
 		return key == "id" && !slices.ContainsFunc(config.Buses, func(bus messenger.Bus) bool {
