@@ -126,10 +126,12 @@ test-extended: ## Run the tests with other servers, faults and large inputs.
 
 # Each test runs in its package's directory, so the path must be absolute.
 # -count=1 is needed, because the test cache does not see the files that PHP reads.
+# The last lines name the Symfony version and the inbox, even after a failure.
 .PHONY: test-symfony
 test-symfony: override export SYMFONY_AUTOLOAD := $(abspath $(SYMFONY_AUTOLOAD))
 test-symfony: ## Run the tests that use PHP, with Debian's Symfony or the autoloader SYMFONY_AUTOLOAD.
-	@selection=$$(hack/select-extended --php) && $(GOTESTSUM) -count=1 $(BOTH_TIERS) $$selection
+	@selection=$$(hack/select-extended --php) && $(GOTESTSUM) -count=1 $(BOTH_TIERS) $$selection; \
+		result=$$?; php test/e2e/testdata/shop/console.php about && exit $$result
 
 # The packages that share memory between goroutines. The pruner does so only to cancel a statement.
 # The histories run one writer at a time, so they are left out.

@@ -354,21 +354,28 @@ func (s *shop) waitForWarning(wantText ...string) {
 	}
 }
 
-var leaseTime = regexp.MustCompile(`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ`)
-
-// passDay moves every time in the database back by a day, including those in the ids of lease rows.
+// passDay lets a day pass, which ends with a new order.
 func (s *shop) passDay() {
 	s.t.Helper()
-	s.execute("UPDATE messenger_inbox SET handled_at = handled_at - interval '1 day'")
-	for _, table := range pgtest.Values[string](s.t, s.conn, "SELECT tablename FROM pg_tables WHERE tablename LIKE '%\\_messages'") {
-		s.execute("UPDATE " + table + " SET created_at = created_at - interval '1 day', available_at = available_at - interval '1 day'")
+	backdateByOneDay(s.t, s.conn)
+	s.handleNewOrder()
+}
+
+var leaseTime = regexp.MustCompile(`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ`)
+
+// backdateByOneDay moves every time in the database back by a day, including those in the ids of lease rows.
+func backdateByOneDay(t *testing.T, conn *pgx.Conn) {
+	t.Helper()
+	pgtest.Execute(t, conn, "UPDATE messenger_inbox SET handled_at = handled_at - interval '1 day'")
+	for _, table := range pgtest.Values[string](t, conn, "SELECT tablename FROM pg_tables WHERE tablename LIKE '%\\_messages'") {
+		pgtest.Execute(t, conn,
+			"UPDATE "+table+" SET created_at = created_at - interval '1 day', available_at = available_at - interval '1 day'")
 	}
 	const ofLease = " WHERE consumer = '" + lease.TransportName + "'"
-	for _, id := range pgtest.Values[string](s.t, s.conn, "SELECT message_id FROM messenger_inbox"+ofLease) {
+	for _, id := range pgtest.Values[string](t, conn, "SELECT message_id FROM messenger_inbox"+ofLease) {
 		earlier := leaseTime.ReplaceAllStringFunc(id, func(text string) string {
-			return must.Get(time.Parse(time.RFC3339, text)).Or(s.t).AddDate(0, 0, -1).Format(time.RFC3339)
+			return must.Get(time.Parse(time.RFC3339, text)).Or(t).AddDate(0, 0, -1).Format(time.RFC3339)
 		})
-		must.Get(s.conn.Exec(s.t.Context(), "UPDATE messenger_inbox SET message_id = $2"+ofLease+" AND message_id = $1", id, earlier)).Or(s.t)
+		must.Get(conn.Exec(t.Context(), "UPDATE messenger_inbox SET message_id = $2"+ofLease+" AND message_id = $1", id, earlier)).Or(t)
 	}
-	s.handleNewOrder()
 }

@@ -14,5 +14,6 @@ require_once 'Symfony/Bundle/FrameworkBundle/autoload.php';
 require_once 'Symfony/Component/Console/autoload.php';
 require_once 'Symfony/Component/Dotenv/autoload.php';
 require_once 'Symfony/Component/Messenger/autoload.php';
+require_once 'Symfony/Component/Messenger/Bridge/Amqp/autoload.php';
 require_once 'Symfony/Component/Messenger/Bridge/Doctrine/autoload.php';
 require_once 'Symfony/Component/Yaml/autoload.php';

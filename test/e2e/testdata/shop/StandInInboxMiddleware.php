@@ -11,14 +11,22 @@ use Symfony\Component\Messenger\Stamp\MessageIdStamp;
 use Symfony\Component\Messenger\Stamp\ReceivedStamp;
 use Symfony\Component\Messenger\Stamp\SentToFailureTransportStamp;
 
-/**
- * Runs the statements of Symfony 8.2's transaction and inbox middleware, since Debian's Symfony has
- * no inbox yet. It collects garbage for every new message instead of one in 1000.
- */
-final class InboxMiddleware implements MiddlewareInterface
+/** Runs the statements of Symfony 8.2's inbox on an older Symfony. It requires an open transaction. */
+final class StandInInboxMiddleware implements MiddlewareInterface
 {
     public function __construct(private Connection $db, private int $retentionSeconds)
     {
+    }
+
+    public static function createTable(Connection $db): void
+    {
+        $db->executeStatement('CREATE TABLE messenger_inbox (
+            consumer varchar(190) NOT NULL,
+            message_id varchar(190) NOT NULL,
+            handled_at timestamp(0) NOT NULL,
+            PRIMARY KEY (consumer, message_id)
+        )');
+        $db->executeStatement('CREATE INDEX ON messenger_inbox (consumer, handled_at)');
     }
 
     public function handle(Envelope $envelope, StackInterface $stack): Envelope
@@ -27,9 +35,7 @@ final class InboxMiddleware implements MiddlewareInterface
             ?? $envelope->last(ReceivedStamp::class)->getTransportName();
         $id = $envelope->last(MessageIdStamp::class)->getId();
 
-        return $this->db->transactional(
-            fn () => $this->record($consumer, $id) ? $stack->next()->handle($envelope, $stack) : $envelope,
-        );
+        return $this->record($consumer, $id) ? $stack->next()->handle($envelope, $stack) : $envelope;
     }
 
     /** Returns whether the message is new. */
