@@ -354,7 +354,7 @@ func (s *shop) waitForWarning(wantText ...string) {
 	}
 }
 
-// passDay lets a day pass, which ends with a new order.
+// passDay backdates the database by a day, and then handles a new order.
 func (s *shop) passDay() {
 	s.t.Helper()
 	backdateByOneDay(s.t, s.conn)

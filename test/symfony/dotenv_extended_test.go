@@ -72,7 +72,7 @@ var oldDotenvDifferences = map[string]func(text string) bool{
 	"unquoted spaces and a literal $":        hasUnquotedSpacesAnd(`\$([^{A-Za-z]|\{[^A-Za-z]|\{?$)`),
 }
 
-// dotenvLimits names the kinds of input that we read as Symfony 5.4 does, and 8.1 does not. Symfony 8.1
+// dotenvLimits names the kinds of input on which we follow Symfony 5.4 instead of 8.1. Symfony 8.1
 // removes the quotes first, and then expands all values repeatedly. docs/guides/import.md lists these limits.
 var dotenvLimits = map[string]func(text string) bool{
 	"a reference directly after $ or ${":                         matches(`\$\{?\$[{A-Z_]`),
@@ -82,6 +82,7 @@ var dotenvLimits = map[string]func(text string) bool{
 
 func matches(pattern string) func(string) bool { return regexp.MustCompile(pattern).MatchString }
 
+// hasUnquotedSpacesAnd matches a line such as A=a b, but not A="a b", if the line also matches pattern.
 func hasUnquotedSpacesAnd(pattern string) func(string) bool {
 	hasSpaces := matches(`^([^'"]|\\['"]|'[^']*'|"[^"]*")*[ \t]\S`)
 	hasPattern := matches(pattern)

@@ -140,7 +140,7 @@ func (d *DSN) cutUnescapedLogin(node string) string {
 	address, hasAuthority := strings.CutPrefix(node, "//")
 	authority := Authority(address)
 	at := strings.LastIndexByte(address, '@')
-	// A Redis login needs no colon, and Symfony takes any text before an @ for it.
+	// A Redis login needs no colon, and Symfony treats all text before an @ as the login.
 	startsRedisLogin := d.Type == redelivery.Redis && !strings.Contains(authority, "@")
 	startsLogin := startsRedisLogin || endsInPassword(authority)
 	if !hasAuthority || at < len(authority) || !startsLogin {

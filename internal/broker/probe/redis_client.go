@@ -156,20 +156,21 @@ func redisAddresses(target Target) []string {
 		addresses = append(addresses, redisAddress(host))
 	}
 	slices.Sort(addresses)
-	// A relative path is no socket. It could be a login that lacks its @, and addresses are printed.
+	// Require an absolute path. Addresses are printed, and the path of a truncated DSN such as
+	// redis:user:password is a login.
 	if socket := target.dsn.Path; len(addresses) == 0 && strings.HasPrefix(socket, "/") {
 		addresses = append(addresses, socket)
 	}
 	return addresses
 }
 
-// redisHost returns the URL's host part. As in Symfony, the port option applies only to a single host
-// without a port.
+// redisHost returns the URL's hosts. As in Symfony, it appends the port option if the URL has a
+// single host without a port.
 func (t Target) redisHost() string {
 	port := t.dsn.Option("port")
-	_, notNumber := strconv.ParseUint(port, 10, 16)
+	_, err := strconv.ParseUint(port, 10, 16)
 	isSingleHost := t.dsn.Host != "" && !strings.Contains(t.dsn.Host, ",")
-	if notNumber != nil || !isSingleHost {
+	if err != nil || !isSingleHost {
 		return t.dsn.Host
 	}
 	return withPort(t.dsn.Host, port)

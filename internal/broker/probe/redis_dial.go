@@ -152,7 +152,7 @@ func (t Target) askSentinel(ctx context.Context, address string) (string, error)
 		return "", failed(ReasonInvalidURL, "%s is not a sentinel: use the Sentinel port, usually 26379", t.Broker())
 	case redis.HasErrorPrefix(err, "NOAUTH"), redis.HasErrorPrefix(err, "WRONGPASS"):
 		return "", failed(ReasonAuthenticationFailed,
-			"%s: the sentinels refuse the login: set the transport's sentinel-password", t.Broker())
+			"%s: the sentinels refuse the login: correct the DSN's auth option, or set the transport's sentinel-password", t.Broker())
 	case redis.HasErrorPrefix(err, "NOPERM"):
 		return "", failed(ReasonPermissionDenied,
 			"%s: the sentinels deny a command: grant +sentinel|get-master-addr-by-name", t.Broker())

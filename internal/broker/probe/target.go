@@ -62,7 +62,8 @@ type Access struct {
 	Dialer egress.Dialer
 	CA     *tlscert.CABundle
 	Client *tlscert.ClientCertificate
-	// The Sentinel login replaces the DSN's auth option for sentinels. It is never sent to data nodes.
+	// SentinelUsername and SentinelPassword are sent only to sentinels. If SentinelPassword is empty,
+	// both are ignored, and sentinels get the DSN's auth option.
 	SentinelUsername, SentinelPassword string
 }
 

@@ -7,7 +7,7 @@
 //     console.php send ID            send an order with this message id
 //     console.php consume TRANSPORT  run a worker until it has processed one message
 //
-// One more argument of consume injects a fault: --fail-before-commit, --fail-after-commit or
+// An optional flag after TRANSPORT injects a fault: --fail-before-commit, --fail-after-commit or
 // --kill-after-commit. The environment provides DATABASE_URL, INBOX_RETENTION (in seconds),
 // MAX_RETRIES and AMQP_DSN. If AMQP_DSN is empty, "orders" uses Doctrine too.
 
