@@ -39,6 +39,8 @@ var prefixes = redelivery.Registry[[]string]{
 var (
 	sqsURL      = regexp.MustCompile(`^https://sqs\.[\w-]+\.amazonaws\.(com|com\.cn|eu)/.+`)
 	redisScheme = regexp.MustCompile(`^(?:redis|valkey)s?:`)
+	// atInOption matches an address whose first @ is in the value of a query option.
+	atInOption = regexp.MustCompile(`^[^@]*\?[^@]+=[^@]*@`)
 )
 
 // DSN is a parsed data source name. It contains credentials and must not be printed.
@@ -140,8 +142,9 @@ func (d *DSN) cutUnescapedLogin(node string) string {
 	address, hasAuthority := strings.CutPrefix(node, "//")
 	authority := Authority(address)
 	at := strings.LastIndexByte(address, '@')
-	// A Redis login needs no colon, and Symfony treats all text before an @ as the login.
-	startsRedisLogin := d.Type == redelivery.Redis && !strings.Contains(authority, "@")
+	// A Redis login needs no colon. An @ in an option such as auth does not end a login, because the
+	// text after it would then be printed.
+	startsRedisLogin := d.Type == redelivery.Redis && !strings.Contains(authority, "@") && !atInOption.MatchString(address)
 	startsLogin := startsRedisLogin || endsInPassword(authority)
 	if !hasAuthority || at < len(authority) || !startsLogin {
 		return node

@@ -79,6 +79,11 @@ func TestImport_IsIndependentOfRedisPassword(t *testing.T) {
 	}
 }
 
+func TestImport_TakesNoQueueNameFromAuthOption(t *testing.T) {
+	result, _ := render(t, load(t, "a: 'redis://h:6379/orders?auth=a@b/c'"), Options{})
+	must.Equal(t, result.Spec.Transports[0].Observe.Queue, "orders")
+}
+
 func TestImport_AssertsAbsenceOnlyIfComplete(t *testing.T) {
 	for _, transports := range []string{
 		"a: {dsn: 'doctrine://default', inbox: true}",
