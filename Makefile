@@ -130,6 +130,7 @@ test-extended: ## Run the tests with other servers, faults and large inputs.
 .PHONY: test-symfony
 test-symfony: override export SYMFONY_AUTOLOAD := $(abspath $(SYMFONY_AUTOLOAD))
 test-symfony: ## Run the tests that use PHP, with Debian's Symfony or the autoloader SYMFONY_AUTOLOAD.
+	@[ -z "$$SYMFONY_AUTOLOAD" ] || [ -f "$$SYMFONY_AUTOLOAD" ] || { echo "SYMFONY_AUTOLOAD names no file: $$SYMFONY_AUTOLOAD"; exit 1; }
 	@selection=$$(hack/select-extended --php) && $(GOTESTSUM) -count=1 $(BOTH_TIERS) $$selection; \
 		result=$$?; php test/e2e/testdata/shop/console.php about && exit $$result
 
