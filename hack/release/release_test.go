@@ -36,7 +36,7 @@ const testChangelog = `# Changelog
 
 ## [0.2.0] - 2026-12-24
 ### Added
-- [terms](docs/concepts/window.md#terms), [versions](https://semver.org)
+- [terms](docs/concepts/retention.md#terms), [versions](https://semver.org)
 
 ## [0.1.0]
 - first
@@ -189,7 +189,7 @@ func TestNotes_ReturnsChangelogSection(t *testing.T) {
 	for version, want := range map[string]string{
 		"v0.1.0": "- first\n",
 		"v0.2.0": "### Added\n- [terms](" + repositoryURL +
-			"/blob/v0.2.0/docs/concepts/window.md#terms), [versions](https://semver.org)\n",
+			"/blob/v0.2.0/docs/concepts/retention.md#terms), [versions](https://semver.org)\n",
 		"v0.3.0-rc.1": "- next\n",
 	} {
 		r.version = version

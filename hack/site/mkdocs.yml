@@ -35,18 +35,15 @@ nav:
   - Audit waiting messages: docs/guides/audit.md
   - Database: docs/guides/database.md
   - For the database administrator: docs/guides/dba.md
-  - Managed PostgreSQL: docs/guides/managed-postgresql.md
-  - Observe transports: docs/guides/observe.md
+  - Observe transports: docs/guides/queues.md
   - GitOps: docs/guides/gitops.md
-  - Staging, previews and restores: docs/guides/staging.md
   - Monitoring: docs/guides/monitoring.md
   - kubectl plugin: docs/guides/kubectl-plugin.md
   - Rename, move or retire: docs/guides/move.md
   - Scaling: docs/guides/scaling.md
   - Runbook: docs/guides/runbook.md
 - Concepts:
-  - Why not Symfony's own cleanup?: docs/concepts/alternatives.md
-  - Redelivery window: docs/concepts/window.md
+  - Redelivery window: docs/concepts/retention.md
   - Renewal: docs/concepts/renewal.md
   - Inbox contract: docs/concepts/contract.md
   - Security model: docs/concepts/security.md
@@ -59,7 +56,7 @@ nav:
   - Glossary: docs/reference/glossary.md
   - Benchmarks: docs/reference/benchmarks.md
 - For contributors:
-  - Architecture: docs/concepts/architecture.md
-  - Safety case: docs/concepts/safety.md
-  - Retention leases: docs/concepts/leases.md
-  - Testing: docs/concepts/testing.md
+  - Architecture: docs/development/architecture.md
+  - Safety case: docs/development/safety.md
+  - Retention leases: docs/development/leases.md
+  - Testing: docs/development/testing.md

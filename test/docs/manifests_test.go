@@ -14,8 +14,7 @@ const manifestBlock = "```yaml\n((?:#.*\n)*apiVersion: messaginginbox(?s:.*?))``
 // connectionGuides need servers. TestConnectionGuides_RunAsDocumented runs their commands.
 var connectionGuides = []string{
 	"docs/guides/database.md",
-	"docs/guides/managed-postgresql.md",
-	"docs/guides/observe.md",
+	"docs/guides/queues.md",
 }
 
 // Readers copy manifests, so each must be valid and have a safe retention.

@@ -129,7 +129,7 @@ func (a rabbitApplication) removeObserve(t *testing.T) {
 	t.Helper()
 	must.Contain(t, a.read(t, "notes.txt"), `remove observe from "mail", "async".`)
 	var removed strings.Builder
-	for line := range strings.Lines(section(t, "docs/guides/observe.md", "Without the management API")) {
+	for line := range strings.Lines(section(t, "docs/guides/queues.md", "Without the management API")) {
 		if text, isRemoved := strings.CutPrefix(line, "-"); isRemoved {
 			removed.WriteString(text)
 		}

@@ -13,7 +13,7 @@ import (
 
 func TestRenameSQL_CopiesMissingRecords(t *testing.T) {
 	t.Parallel()
-	statement := search(t, "(?s)## Renaming a transport.*?```sql(.*?)```", "docs/concepts/window.md")[0].text
+	statement := search(t, "(?s)## Renaming a transport.*?```sql(.*?)```", "docs/concepts/retention.md")[0].text
 	url := pgtest.Run(t, pgtest.Options{}).NewDatabase(t)
 	pgtest.ExecuteAt(t, url, symfony.InboxTable, `INSERT INTO messenger_inbox VALUES
 		('orders', '1', '2026-12-01'), ('orders', '2', '2026-12-02'),

@@ -5,7 +5,7 @@
 // The package checks the redelivery window independently. Its rules come from the source and
 // measured behavior of Symfony Messenger and its brokers; from internal/redelivery it takes the
 // fields of Transport, not the formula. The formula is safe if no redelivery occurs after the
-// window, and tight if the latest occurs shortly before its end. docs/concepts/testing.md lists the
+// window, and tight if the latest occurs shortly before its end. docs/development/testing.md lists the
 // model's limits.
 //
 // The tests also use these rules to simulate renewal: scans, redispatches, operator outages,
