@@ -45,7 +45,8 @@ func TestConnectionGuides_RunAsDocumented(t *testing.T) {
 	for _, page := range connectionGuides {
 		manifests := search(t, manifestBlock, page)
 		write("inbox.yaml", manifests[0].text)
-		for _, c := range parseCommands(t, page) {
+		forOperator, _, _ := strings.Cut(read(t, page), "\n## From cron\n") // The cron guide's tests follow the rest.
+		for _, c := range commandsIn(t, forOperator) {
 			url := migratedURL
 			if strings.Contains(c.text, "inbox migrate") {
 				url = emptyURL

@@ -104,7 +104,8 @@ func TestCronGuide_RenewsForRedis(t *testing.T) {
 	r := newCronReader(t, "localhost:6379", server.Address())
 	pgtest.ExecuteAt(t, r.database, symfony.InboxTable, symfony.InboxIndex, recordOfFailedMessage)
 
-	r.follow(t, "1. Install the CLI", "Redis")
+	r.follow(t, "1. Install the CLI")
+	r.followQueuesGuide(t, "Redis from cron")
 	r.requireRenewedRecord(t)
 	must.Equal(t, r.hold(t).Round(24*time.Hour), 48*time.Hour, "first hold")
 
@@ -133,7 +134,9 @@ func TestCronGuide_RenewsForAnotherDatabase(t *testing.T) {
 	pgtest.ExecuteAt(t, r.server.URLFor("app", appPassword, "queues"), symfony.MessagesTable, failedMessage)
 	pgtest.ExecuteAt(t, r.database, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable, recordOfFailedMessage)
 
-	r.follow(t, "1. Install the CLI", "Your failure queue is in another database", "8. Schedule and monitor it")
+	r.follow(t, "1. Install the CLI")
+	r.followQueuesGuide(t, "Another database from cron")
+	r.follow(t, "8. Schedule and monitor it")
 	must.Equal(t, r.runFromCron(t, r.crontab[0], 0), "", "output of a healthy run")
 	r.requireRenewedRecord(t)
 }
@@ -147,7 +150,9 @@ func TestCronGuide_WarnsOfUnreachableRabbitMQ(t *testing.T) {
   spec: {retention: {applicationPeriod: 7d},
     discardsFailedMessages: true, transports: [{name: async, type: amqp, observe: {queue: messages}}]}}`)
 
-	r.follow(t, "1. Install the CLI", "RabbitMQ", "8. Schedule and monitor it")
+	r.follow(t, "1. Install the CLI")
+	r.followQueuesGuide(t, "RabbitMQ from cron")
+	r.follow(t, "8. Schedule and monitor it")
 	must.Contain(t, r.runFromCron(t, r.crontab[0], 0), "Warning: Cannot probe transport async", "127.0.0.1:1")
 	must.Equal(t, r.heartbeats.Load(), 1, "heartbeats")
 }

@@ -11,10 +11,12 @@ import (
 // manifestBlock matches a YAML block that is a complete MessagingInbox, after any comment lines.
 const manifestBlock = "```yaml\n((?:#.*\n)*apiVersion: messaginginbox(?s:.*?))```"
 
+const queuesGuide = "docs/guides/queues.md"
+
 // connectionGuides need servers. TestConnectionGuides_RunAsDocumented runs their commands.
 var connectionGuides = []string{
 	"docs/guides/database.md",
-	"docs/guides/queues.md",
+	queuesGuide,
 }
 
 // Readers copy manifests, so each must be valid and have a safe retention.
