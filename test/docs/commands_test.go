@@ -19,6 +19,7 @@ const (
 	tutorial    = "docs/getting-started/tutorial.md"
 	importGuide = "docs/guides/import.md"
 	lintGuide   = "docs/guides/lint.md"
+	auditGuide  = "docs/guides/audit.md"
 	dbaGuide    = "docs/guides/dba.md"
 	cronGuide   = "docs/guides/cron.md"
 	moveGuide   = "docs/guides/move.md"
@@ -77,7 +78,7 @@ func TestCommands_RunAsDocumented(t *testing.T) {
 	t.Parallel()
 	tests := testNames(t)
 	setup := setupCommands(t)
-	withOwnTest := append([]string{tutorial, importGuide, lintGuide, dbaGuide, cronGuide}, connectionGuides...)
+	withOwnTest := append([]string{tutorial, importGuide, lintGuide, auditGuide, dbaGuide, cronGuide}, connectionGuides...)
 	for _, page := range append(files(t, "docs", ".md"), readme) {
 		commands := parseCommands(t, page)
 		if slices.Contains(withOwnTest, page) || len(commands) == 0 {

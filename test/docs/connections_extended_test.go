@@ -42,8 +42,12 @@ func TestConnectionGuides_RunAsDocumented(t *testing.T) {
 	terminal.run(t, command{text: `export KUBECONFIG=kubeconfig KUBECACHEDIR=cache PATH="$KUBEBUILDER_ASSETS:$PATH"`})
 	terminal.run(t, command{text: fmt.Sprintf("FAILED_DSN='%s/failed' QUEUE_DATABASE_URL='%s'", redis.URL(), migratedURL)})
 
+	for _, m := range search(t, fragmentBlock, queuesGuide, retentionPage) {
+		write("inbox.yaml", completeFragment(t, m.text))
+		terminal.run(t, command{text: "kubectl apply --dry-run=server -f inbox.yaml"})
+	}
 	for _, page := range connectionGuides {
-		manifests := search(t, manifestBlock, page)
+		manifests := guideManifests(t, page)
 		write("inbox.yaml", manifests[0].text)
 		forOperator, _, _ := strings.Cut(read(t, page), "\n## From cron\n") // The cron guide's tests follow the rest.
 		for _, c := range commandsIn(t, forOperator) {
@@ -62,4 +66,14 @@ func TestConnectionGuides_RunAsDocumented(t *testing.T) {
 			terminal.run(t, command{text: "kubectl get secret " + secret.text})
 		}
 	}
+}
+
+// guideManifests returns a guide's complete manifests. The queues guide has only fragments, and its
+// commands use the one for Redis.
+func guideManifests(t *testing.T, page string) []match {
+	t.Helper()
+	if page == queuesGuide {
+		return []match{{page, completeFragment(t, queuesFragment(t, "A failure queue in Redis"))}}
+	}
+	return search(t, manifestBlock, page)
 }

@@ -17,10 +17,7 @@ import (
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
-const (
-	contractPage = "docs/concepts/contract.md"
-	renewalPage  = "docs/concepts/renewal.md"
-)
+const contractPage = "docs/concepts/contract.md"
 
 var documentedDate = regexp.MustCompile(`\d{4}-\d\d-\d\d(T[\d:]{8}Z)?`)
 
@@ -170,7 +167,7 @@ func TestContract_OnlyPlainRestoreCollidesOnLease(t *testing.T) {
 	must.Equal(t, i.records(t), 1000, "records after the runbook's command")
 }
 
-func TestRenewalPage_DeclaresAndExcludesCopies(t *testing.T) {
+func TestQueuesGuide_DeclaresAndExcludesCopies(t *testing.T) {
 	t.Parallel()
 	i := newLeasedInbox(t)
 	pgtest.ExecuteAt(t, i.url,
@@ -179,7 +176,7 @@ func TestRenewalPage_DeclaresAndExcludesCopies(t *testing.T) {
 		`CREATE TABLE messenger_messages_backup (LIKE messenger_messages INCLUDING ALL)`,
 		`INSERT INTO messenger_messages_backup (queue_name, headers, body) VALUES ('failed', '{"message_id":"3"}', '{}')`)
 	lines := []string{smallTableManifest(t)}
-	for _, transport := range search(t, "(?s)```yaml\n(.*?)```", renewalPage) {
+	for _, transport := range search(t, "(?s)```yaml\n(- .*?)```", queuesGuide) {
 		lines = append(lines, transport.text)
 	}
 
