@@ -1,8 +1,10 @@
 package main
 
 import (
+	_ "embed"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -11,6 +13,11 @@ import (
 )
 
 type schema = apiextensionsv1.JSONSchemaProps
+
+// apiExample opens the page. Its links are relative to docs/reference.
+//
+//go:embed api_example.md.txt
+var apiExample string
 
 // kubernetesTypes names the fields whose types are documented by Kubernetes.
 var kubernetesTypes = map[string]string{
@@ -23,9 +30,11 @@ var kubernetesTypes = map[string]string{
 var (
 	cellEscaper   = strings.NewReplacer("\n", " ", "|", `\|`, "<", "&lt;", "*", `\*`)
 	anchorEscaper = strings.NewReplacer(".", "", "[]", "")
+	secretRefPath = regexp.MustCompile(`[sS]ecretRef(s\[\])?$`)
 )
 
-// apiPage documents the spec and status of a CRD, with one table per object.
+// apiPage documents the spec and status of a CRD, with one table per object. All Secret
+// references share one table.
 func apiPage(definition []byte) (string, error) {
 	var crd apiextensionsv1.CustomResourceDefinition
 	if err := yaml.Unmarshal(definition, &crd); err != nil {
@@ -34,7 +43,13 @@ func apiPage(definition []byte) (string, error) {
 	version := crd.Spec.Versions[0]
 	root := version.Schema.OpenAPIV3Schema
 	title := fmt.Sprintf("# %s API\n\n`apiVersion: %s/%s`\n\n%s\n", crd.Spec.Names.Kind, crd.Spec.Group, version.Name, root.Description)
-	return title + sections("spec", root.Properties["spec"]) + sections("status", root.Properties["status"]), nil
+	spec := root.Properties["spec"]
+	secretRef := spec.Properties["database"].Properties["secretRef"]
+	return title + "\n" + apiExample +
+		sections("spec", spec) +
+		sections("Secret references", secretRef) +
+		"\nThe Secret must be in the resource's namespace. A reference that is marked \"name only\" has no `key`.\n" +
+		sections("status", root.Properties["status"]), nil
 }
 
 // sections returns the section of an object, followed by those of its nested objects.
@@ -62,6 +77,12 @@ func describeType(path string, field schema, nested *strings.Builder) string {
 		return "list of " + describeType(path+"[]", *field.Items.Schema, nested)
 	case field.AdditionalProperties != nil:
 		return "map of " + describeType(path, *field.AdditionalProperties.Schema, nested)
+	case secretRefPath.MatchString(path):
+		const link = "[Secret reference](#secret-references)"
+		if _, hasKey := field.Properties["key"]; !hasKey {
+			return link + " (name only)"
+		}
+		return link
 	case len(field.Properties) > 0:
 		nested.WriteString(sections(path, field))
 		return "[object](#" + strings.ToLower(anchorEscaper.Replace(path)) + ")"
