@@ -41,7 +41,7 @@ type setup struct {
 var setups = []setup{
 	{"Symfony alone", false, retention},
 	{"Operator, default `inbox.retention`", true, retention},
-	{"Operator, long `inbox.retention`", true, 100 * retention},
+	{"Operator, long `inbox.retention`, `period: 7d`", true, 100 * retention},
 }
 
 // againstGC compares the operator with Symfony's own garbage collection.
