@@ -37,7 +37,6 @@ func TestConnectionGuides_RunAsDocumented(t *testing.T) {
 	}
 	write("kubeconfig", string(cluster.KubeConfig))
 	write("ca.crt", string(cluster.Config.CAData))
-	write("global-bundle.pem", string(cluster.Config.CAData))
 	terminal := newShell(t, dir)
 	terminal.run(t, command{text: `export KUBECONFIG=kubeconfig KUBECACHEDIR=cache PATH="$KUBEBUILDER_ASSETS:$PATH"`})
 	terminal.run(t, command{text: fmt.Sprintf("FAILED_DSN='%s/failed' QUEUE_DATABASE_URL='%s'", redis.URL(), migratedURL)})
