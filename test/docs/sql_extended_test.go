@@ -4,6 +4,7 @@ package docs
 
 import (
 	"fmt"
+	"os/exec"
 	"testing"
 
 	"github.com/messaginginbox/operator/test/support/must"
@@ -43,7 +44,7 @@ func TestAdministratorGuide_RunsAsDocumented(t *testing.T) {
 	const selectRows = "SELECT record::text FROM messenger_inbox AS record ORDER BY 1"
 	before := pgtest.Values[string](t, conn, selectRows)
 
-	r.follow(t, "1. Install the CLI", "2. Create the role", "3. Set the URL", "4. See what is at risk",
+	r.follow(t, "2. Create the role", "3. Set the URL", "4. See what is at risk",
 		"5. See what a run would change")
 	must.EqualList(t, pgtest.Values[string](t, conn, selectRows), before, "rows after the trial")
 	const mayWrite = "SELECT has_table_privilege($1, 'messenger_inbox', 'INSERT, UPDATE, DELETE')"
@@ -75,7 +76,7 @@ func TestAdministratorGuide_RunsAsDocumented(t *testing.T) {
 func TestAdministratorGuide_RunsBeforeTheInboxExists(t *testing.T) {
 	t.Parallel()
 	r := newAdministrator(t)
-	r.follow(t, "1. Install the CLI", "2. Create the role", "3. Set the URL")
+	r.follow(t, "2. Create the role", "3. Set the URL")
 	r.do(t, r.blocks(t, "5. See what a run would change")[0])
 	missing := r.blocks(t, "The inbox table does not exist yet")
 	must.Equal(t, len(missing), 3, "blocks")
@@ -105,6 +106,7 @@ func newAdministrator(t *testing.T) *reader {
 	r := newReader(t, dbaGuide, url,
 		"postgresql://postgres@localhost:5432/shop", url,
 		"localhost:5432", fmt.Sprintf("%s:%d", server.Host(), server.Port()))
+	r.terminal.run(t, command{text: `ln -s "` + must.Get(exec.LookPath("inbox")).Or(t) + `" "` + r.bin + `"`})
 	r.installScript(t, "psql", "exec '"+server.Binary("psql")+`' --no-psqlrc "$@"`)
 	return r
 }
