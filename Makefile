@@ -243,8 +243,8 @@ generate: ## Generate the deepcopy code, the CRD, the manager's role and docs/re
 	$(call generate_into,.)
 
 .PHONY: picture
-picture: ## Generate the README's picture of kubectl inbox status. make test fails when it is not current.
-	$(with_api_server) go test -count=1 -tags integration -run TestReadme_PictureShowsRealStatus ./test/docs -update
+picture: ## Generate the picture of kubectl inbox status. make test fails when it is not current.
+	$(with_api_server) go test -count=1 -tags integration -run TestInstallGuide_PictureShowsRealStatus ./test/docs -update
 
 .PHONY: check-generated
 check-generated: ## Fail when a generated file is not current.

@@ -113,7 +113,7 @@ func (s *installation) dequeue(m *failedMessage) {
 	s.waiting = slices.DeleteFunc(s.waiting, func(other *failedMessage) bool { return other == m })
 }
 
-// verdicts runs inbox audit --list, and returns the verdicts by message id. As in the README, it passes
+// verdicts runs inbox audit --list, and returns the verdicts by message id. It passes
 // a manifest only if the failure queue is outside the inbox's database.
 func (s *installation) verdicts() map[string]audit.Verdict {
 	s.t.Helper()

@@ -157,9 +157,9 @@ func TestStatus_OutageIsWrittenOnce(t *testing.T) {
 // The header, the spec and the conditions take 100 of the lines.
 func TestStatus_OfHealthyResourceIsShortAndCurrent(t *testing.T) {
 	t.Parallel()
-	readme := must.Get(os.ReadFile("../README.md")).Or(t)
-	block := regexp.MustCompile("(?s)```yaml\n(apiVersion: messaginginbox.*?)```").FindSubmatch(readme)[1]
-	example := must.Get(manifest.Parse("README.md", block)).Or(t)[0]
+	page := must.Get(os.ReadFile("../docs/getting-started/prepare.md")).Or(t)
+	block := regexp.MustCompile("(?s)```yaml\n(apiVersion: messaginginbox.*?)```").FindSubmatch(page)[1]
+	example := must.Get(manifest.Parse("prepare.md", block)).Or(t)[0]
 	s := newHarness(t, "")
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
 		*spec = example.Spec

@@ -26,6 +26,7 @@ nav:
 - Contents: docs/README.md
 - Getting started:
   - Tutorial for Kubernetes: docs/getting-started/tutorial.md
+  - Prepare your application: docs/getting-started/prepare.md
   - Install on Kubernetes: docs/getting-started/install.md
   - Run from cron: docs/guides/cron.md
   - FAQ: docs/getting-started/faq.md
@@ -35,7 +36,7 @@ nav:
   - Audit waiting messages: docs/guides/audit.md
   - Database: docs/guides/database.md
   - For the database administrator: docs/guides/dba.md
-  - Observe transports: docs/guides/queues.md
+  - Queues and brokers: docs/guides/queues.md
   - GitOps: docs/guides/gitops.md
   - Monitoring: docs/guides/monitoring.md
   - kubectl plugin: docs/guides/kubectl-plugin.md
@@ -43,7 +44,7 @@ nav:
   - Scaling: docs/guides/scaling.md
   - Runbook: docs/guides/runbook.md
 - Concepts:
-  - Redelivery window: docs/concepts/retention.md
+  - Retention: docs/concepts/retention.md
   - Renewal: docs/concepts/renewal.md
   - Inbox contract: docs/concepts/contract.md
   - Security model: docs/concepts/security.md

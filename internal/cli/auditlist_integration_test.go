@@ -92,8 +92,8 @@ func TestAuditList_YearsOldFailureQueue(t *testing.T) {
 	for _, entry := range auditList(t, url, "--verdict", "unreadable") {
 		must.Get(conn.Exec(t.Context(), `DELETE FROM messenger_messages WHERE id::text = $1`, entry.Row)).Or(t)
 	}
-	readme := must.Get(os.ReadFile("../../README.md")).Or(t)
-	example := regexp.MustCompile("(?s)```yaml\n(apiVersion: messaginginbox.*?)```").FindSubmatch(readme)[1]
+	page := must.Get(os.ReadFile("../../docs/getting-started/prepare.md")).Or(t)
+	example := regexp.MustCompile("(?s)```yaml\n(apiVersion: messaginginbox.*?)```").FindSubmatch(page)[1]
 	example = regexp.MustCompile("#period: .*").ReplaceAll(example, []byte("period: 168h"))
 	file := filepath.Join(t.TempDir(), "inbox.yaml")
 	must.Succeed(t, os.WriteFile(file, example, 0o600))

@@ -28,7 +28,7 @@ const defaultRetention, longRetention = 7 * 24 * time.Hour, 365 * 24 * time.Hour
 
 // The transports of the situations' manifests.
 const (
-	readmeTransports = `transports: [{name: async, type: doctrine, failureTransport: failed},
+	simpleTransports = `transports: [{name: async, type: doctrine, failureTransport: failed},
 		{name: failed, type: doctrine, inbox: false}]`
 	namedFailureQueue = `transports: [{name: async, type: doctrine, failureTransport: failed},
 		{name: failed, type: doctrine, inbox: false, observe: {queue: failed}}]`
@@ -41,7 +41,7 @@ var situations = map[string]struct {
 	transports string
 	play       func(*shop)
 }{
-	"restore after TRUNCATE": {readmeTransports, func(s *shop) {
+	"restore after TRUNCATE": {simpleTransports, func(s *shop) {
 		m := s.handleAndKeep("php-plain", "messenger_messages", "failed")
 		dump := s.dump()
 		s.execute("TRUNCATE messenger_inbox")
@@ -51,7 +51,7 @@ var situations = map[string]struct {
 		s.wait(8)
 		s.redeliver(m)
 	}},
-	"restore with ON CONFLICT DO NOTHING": {readmeTransports, func(s *shop) {
+	"restore with ON CONFLICT DO NOTHING": {simpleTransports, func(s *shop) {
 		m := s.handleAndKeep("php-plain", "messenger_messages", "failed")
 		dump := s.dump("--inserts", "--on-conflict-do-nothing")
 		s.execute("DELETE FROM messenger_inbox WHERE consumer = 'async'")
@@ -61,19 +61,19 @@ var situations = map[string]struct {
 		s.wait(8)
 		s.redeliver(m)
 	}},
-	"renamed resource": {readmeTransports, func(s *shop) {
+	"renamed resource": {simpleTransports, func(s *shop) {
 		m := s.handleAndKeep("php-plain", "messenger_messages", "failed")
 		s.name = "renamed"
 		s.wait(8)
 		s.redeliver(m)
 	}},
-	"rebuilt cluster": {readmeTransports, func(s *shop) {
+	"rebuilt cluster": {simpleTransports, func(s *shop) {
 		m := s.handleAndKeep("php-plain", "messenger_messages", "failed")
 		s.flags = []string{"--lease", lease.ID("the new namespace's UID", s.name)}
 		s.wait(8)
 		s.redeliver(m)
 	}},
-	"failure transport in its own table": {readmeTransports, func(s *shop) {
+	"failure transport in its own table": {simpleTransports, func(s *shop) {
 		s.execute("CREATE TABLE failed_messages (LIKE messenger_messages INCLUDING ALL)")
 		m := s.handleAndKeep("php-plain", "failed_messages", "failed")
 		s.wait(8)
@@ -84,7 +84,7 @@ var situations = map[string]struct {
 		s.wait(8)
 		s.redeliver(m)
 	}},
-	"table that the operator may not read": {readmeTransports, func(s *shop) {
+	"table that the operator may not read": {simpleTransports, func(s *shop) {
 		s.execute("CREATE TABLE failed_messages (LIKE messenger_messages INCLUDING ALL)",
 			"REVOKE ALL ON failed_messages FROM {role}")
 		m := s.handleAndKeep("php-plain", "failed_messages", "failed")
@@ -92,7 +92,7 @@ var situations = map[string]struct {
 		s.redeliver(m)
 		s.execute("GRANT SELECT ON failed_messages TO {role}")
 	}},
-	"unreadable row in an undeclared table": {readmeTransports, func(s *shop) {
+	"unreadable row in an undeclared table": {simpleTransports, func(s *shop) {
 		s.execute("CREATE TABLE failed_messages (LIKE messenger_messages INCLUDING ALL)")
 		m := s.handleAndKeep("undecodable-custom-gzip", "failed_messages", "failed")
 		s.waitForWarning("no readable id", "failed_messages", "scan: false")
@@ -136,8 +136,8 @@ func TestPrune_DeletesRecordOfUnseenMessageOnlyWithPeriod(t *testing.T) {
 	for retention, wantEffects := range map[string]int{"applicationPeriod: 365d": 1, "applicationPeriod: 365d, period: 30d": 2} {
 		t.Run(retention, func(t *testing.T) {
 			t.Parallel()
-			s := newShop(t, longRetention, readmeTransports)
-			s.declare(retention, readmeTransports)
+			s := newShop(t, longRetention, simpleTransports)
+			s.declare(retention, simpleTransports)
 			s.execute("CREATE SCHEMA elsewhere", "CREATE TABLE elsewhere.failed (LIKE messenger_messages INCLUDING ALL)")
 			m := s.handleAndKeep("php-plain", "elsewhere.failed", "failed")
 			s.execute("UPDATE messenger_inbox SET handled_at = handled_at - interval '362 days'")

@@ -36,6 +36,7 @@ var coveredBy = map[string]string{
 
 	"kubectl apply -f inbox.yaml": "TestTutorial_RunsAsDocumented",
 	"kubectl delete inbox orders": "TestSetup_RenewsAndExposesMetrics",
+	"kubectl -n shop get inbox":   "TestSetup_RenewsAndExposesMetrics",
 	"kubectl inbox status -A":     "TestPlugin_PrunesAndSuspends",
 
 	"kubectl inbox acknowledge -n shop orders lease-": "TestLease_AbandonedIsReleasedWhenAcknowledged",
@@ -56,6 +57,7 @@ var untested = []string{
 	"make release PUSH=1 VERSION=v0.1.0-rc.1 IMG=your.registry/messaging-inbox-operator:v0.1.0-rc.1", // the release workflow
 
 	// These need Symfony 8.2.
+	"composer require symfony/uid",
 	"docker compose exec -T php bin/console debug:config messenger --env=prod | inbox import - --project .",
 	"bin/console doctrine:migrations:diff",
 	"bin/console doctrine:migrations:migrate --no-interaction",
@@ -73,7 +75,7 @@ func TestMain(m *testing.M) {
 	testscript.Main(m, map[string]func(){"inbox": func() { os.Exit(cli.Main(os.Args)) }})
 }
 
-// The commands of each page run in the README's application.
+// The commands of each page run in the prepared application.
 func TestCommands_RunAsDocumented(t *testing.T) {
 	t.Parallel()
 	tests := testNames(t)
@@ -86,7 +88,7 @@ func TestCommands_RunAsDocumented(t *testing.T) {
 		}
 		t.Run(page, func(t *testing.T) {
 			t.Parallel()
-			terminal := newShell(t, readmeApplication(t))
+			terminal := newShell(t, preparedApplication(t))
 			for _, c := range commands {
 				isCLI := strings.HasPrefix(c.text, "inbox ")
 				switch {
@@ -135,11 +137,8 @@ func TestSymfonyGuides_RunAsDocumented(t *testing.T) {
 			terminal.run(t, c)
 		}
 	}
-	must.Equal(t, search(t, "(?s)```yaml\n(.*?)```", importGuide)[0].text, correct, configFile)
-	manifests := search(t, manifestBlock, importGuide)
-	imported, annotated := manifests[0].text, manifests[1].text
-	terminal.run(t, command{"cat deploy/inbox.yaml", imported})
 
+	annotated := search(t, manifestBlock, importGuide)[0].text
 	must.Succeed(t, os.WriteFile(filepath.Join(dir, "deploy", "inbox.yaml"), []byte(annotated), 0o600))
 	terminal.run(t, command{"inbox lint -f deploy/inbox.yaml", "Taken from ...\nerrors: 0, warnings: 0, notes: 0 (searched src)"})
 }
@@ -164,7 +163,7 @@ func TestLintGuide_StopsDeploymentAfterQueueMoved(t *testing.T) {
 			t.Parallel()
 			// Like a build, the deployment has no database and no environment.
 			deploy := `env -i PATH="$PATH" variable="$variable" sh -c '` + place.line + `'`
-			terminal := newShell(t, readmeApplication(t))
+			terminal := newShell(t, preparedApplication(t))
 			for _, c := range []command{
 				{text: `sed -i "s/failed: .*/failed: '%env(FAILED_DSN)%'/" config/packages/messenger.yaml`},
 				{text: "variable='" + doctrine + `'; echo "$variable" >>.env`},

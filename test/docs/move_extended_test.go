@@ -67,10 +67,10 @@ func (i leasedInbox) records(t *testing.T) int {
 	return pgtest.ValueAt[int](t, i.url, "SELECT count(*) FROM messenger_inbox WHERE consumer = 'async'")
 }
 
-// smallTableManifest returns the cron guide's manifest after the last step, which sets a period of 30 days.
+// smallTableManifest returns the imported manifest after the last step, which sets a period of 30 days.
 func smallTableManifest(t *testing.T) string {
 	t.Helper()
-	return withShorterPeriod(t, cronGuide, search(t, manifestBlock, cronGuide)[0].text)
+	return withShorterPeriod(t, search(t, manifestBlock, prepareGuide)[0].text)
 }
 
 // moveCommands returns the CLI commands of the guide's two sections that have any.
@@ -139,7 +139,7 @@ func TestContract_ShorterPeriodWins(t *testing.T) {
 		i.prune(t)
 	}
 
-	i.use(t, search(t, manifestBlock, readme)[0].text, "orders")
+	i.use(t, search(t, manifestBlock, prepareGuide)[0].text, "orders")
 	pruneAfterHold()
 	must.Equal(t, i.records(t), 1001, "records with the default period")
 

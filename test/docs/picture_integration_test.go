@@ -38,8 +38,8 @@ const statusPicture = "docs/images/status.svg"
 // evaluatedAt is fixed, so that the time until the next scheduled run is too.
 var evaluatedAt = time.Date(2026, 11, 30, 12, 5, 0, 0, time.UTC)
 
-// The picture shows the README's manifest with a period of one hour. "make picture" runs this test with -update.
-func TestReadme_PictureShowsRealStatus(t *testing.T) {
+// The picture shows the imported manifest with a period of one hour. "make picture" runs this test with -update.
+func TestInstallGuide_PictureShowsRealStatus(t *testing.T) {
 	terminal.AllowColors(t)
 	environment, config, err := apiserver.Start()
 	must.Succeed(t, err)
@@ -48,8 +48,8 @@ func TestReadme_PictureShowsRealStatus(t *testing.T) {
 	must.Succeed(t, os.WriteFile(kubeconfig, environment.KubeConfig, 0o600))
 	kube := must.Get(apiserver.Client(config, corev1.AddToScheme, v1alpha1.AddToScheme)).Or(t)
 
-	document := strings.Replace(search(t, manifestBlock, readme)[0].text, "#period: 30d", "period: 1h", 1)
-	inbox := must.Get(manifest.Parse(readme, []byte(document))).Or(t)[0]
+	document := strings.Replace(search(t, manifestBlock, prepareGuide)[0].text, "#period: 30d", "period: 1h", 1)
+	inbox := must.Get(manifest.Parse(prepareGuide, []byte(document))).Or(t)[0]
 	must.Succeed(t, kube.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: inbox.Namespace}}))
 	must.Succeed(t, kube.Create(t.Context(), inbox))
 	inbox.Status = movedToPresent(t, statusAfterFirstRun(inbox.DeepCopy()))

@@ -54,6 +54,18 @@ func testSetupWithRabbitMQ(t *testing.T, env *environment.Environment, binaries 
 		app.lintAndApply(t)
 		app.requireNoWarning(t, `"failed"`)
 	})
+	t.Run("with the README's resource", func(t *testing.T) {
+		t.Parallel()
+		app := importRabbitApplication(t, env, binaries, "readme")
+		app.replace(t, "inbox.yaml", app.read(t, "inbox.yaml"), search(t, manifestBlock, readme)[0].text)
+		app.replace(t, "inbox.yaml", "namespace: shop", "namespace: "+app.namespace)
+		app.apply(t)
+
+		// Only the ages may differ. An ellipsis in their place would also match a warning.
+		const age = ` [0-9][0-9dhms]+`
+		get := parseCommands(t, readme)[0]
+		app.run(t, command{get.text + " | sed -E 's/" + age + "/ age/g'", regexp.MustCompile(age).ReplaceAllString(get.output, " age")})
+	})
 	t.Run("after trying the workers' DSN", func(t *testing.T) {
 		t.Parallel()
 		app := importRabbitApplication(t, env, binaries, "tried")
@@ -67,7 +79,7 @@ func testSetupWithRabbitMQ(t *testing.T, env *environment.Environment, binaries 
 	})
 }
 
-// rabbitApplication is the README's application with the work queues async and mail in RabbitMQ. It has
+// rabbitApplication is the prepared application with the work queues async and mail in RabbitMQ. It has
 // its own database and namespace.
 type rabbitApplication struct {
 	dir, namespace string
@@ -82,7 +94,7 @@ func importRabbitApplication(t *testing.T, env *environment.Environment, binarie
 	url := env.Postgres.NewDatabase(t)
 	pgtest.ExecuteAt(t, url, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable)
 
-	dir := readmeApplication(t)
+	dir := preparedApplication(t)
 	app := rabbitApplication{dir: dir, namespace: namespace, terminal: newShell(t, dir)}
 	app.replace(t, "config/packages/messenger.yaml", "async:\n        dsn: 'doctrine://default'",
 		`mail: {dsn: 'amqp://rabbitmq/shop/mail', inbox: {retention: 31536000}}
@@ -143,7 +155,12 @@ func (a rabbitApplication) lintAndApply(t *testing.T) {
 	t.Helper()
 	_, linter := importAndLint(t)
 	a.run(t, linter)
-	for _, c := range commandsIn(t, section(t, readme, "6. Apply the manifest")) {
+	a.apply(t)
+}
+
+func (a rabbitApplication) apply(t *testing.T) {
+	t.Helper()
+	for _, c := range commandsIn(t, section(t, installGuide, applyStep)) {
 		a.run(t, c)
 	}
 }

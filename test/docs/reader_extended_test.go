@@ -57,7 +57,7 @@ func (r *reader) do(t *testing.T, b block) {
 			r.crontab = append(r.crontab, job)
 		}
 	case "diff":
-		shortenPeriod(t, r.page, r.app)
+		shortenPeriod(t, r.app)
 	case "dockerfile":
 		r.dockerfile = b.text
 	default:

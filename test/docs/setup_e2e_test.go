@@ -17,8 +17,8 @@ import (
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
-// A new user follows the README and the monitoring guide. The application is deployed, and one of
-// its messages failed three days ago.
+// A new user prepares an application, and follows the installation and monitoring guides. One of the
+// application's messages failed three days ago.
 func TestSetup_RenewsAndExposesMetrics(t *testing.T) {
 	ctx := t.Context()
 	env := must.Get(environment.Prepare(ctx, "setup", t.Output())).Or(t)
@@ -32,7 +32,7 @@ func TestSetup_RenewsAndExposesMetrics(t *testing.T) {
 
 	// The pages install the CLI into /usr/local/bin, for which the test substitutes its own directory.
 	binaries := t.TempDir()
-	application := readmeApplication(t)
+	application := preparedApplication(t)
 	terminal := newShell(t, root)
 	terminal.run(t, command{text: fmt.Sprintf(`sudo() { "$@"; }; export KUBECONFIG='%s' DATABASE_URL='%s' PATH="%s:%s:$PATH"`,
 		env.Kubeconfig, url, binaries, filepath.Dir(env.KubectlPath()))})
@@ -46,12 +46,12 @@ func TestSetup_RenewsAndExposesMetrics(t *testing.T) {
 		switch step.title {
 		case firstRecordStep:
 			handleMessage(t, url)
-		case auditStep:
-			requireRenewal(t, terminal, url)
 		case smallTableStep:
+			requireRenewal(t, terminal, url)
+			terminal.run(t, command{text: "inbox audit"})
 			ageLeases(t, url, 5*time.Minute) // ends the hold
 			must.EqualList(t, survivorsOf(t, url, prune, "finished", "order-1"), []string{"finished", "order-1"})
-			shortenPeriod(t, readme, application)
+			shortenPeriod(t, application)
 		}
 		for _, c := range step.commands(t) {
 			c.text = strings.ReplaceAll(c.text, "/usr/local/bin", binaries)

@@ -26,6 +26,15 @@ func TestRenameSQL_CopiesMissingRecords(t *testing.T) {
 		"mail 3 2026-12-03, orders 1 2026-12-01, orders 2 2026-12-02, orders_v2 1 2026-12-01, orders_v2 2 2026-12-04")
 }
 
+func TestUninstallSQL_DeletesOnlyLeases(t *testing.T) {
+	t.Parallel()
+	statement := search(t, "(?s)## Uninstall.*?```sql(.*?)```", installGuide)[0].text
+	conn := pgtest.Connect(t, pgtest.Run(t, pgtest.Options{}).NewDatabase(t))
+	pgtest.Execute(t, conn, symfony.InboxTable,
+		`INSERT INTO messenger_inbox SELECT unnest('{async,messaginginbox.lease}'::text[]), '1', now()`, statement)
+	must.EqualList(t, pgtest.Values[string](t, conn, "SELECT consumer FROM messenger_inbox"), []string{"async"})
+}
+
 func TestRemovedTransportSQL_DeletesOnlyItsRecords(t *testing.T) {
 	t.Parallel()
 	statement := search(t, "(?s)### UncoveredRecords.*?```sql(.*?)```", "docs/guides/runbook.md")[0].text

@@ -37,7 +37,7 @@ const (
   - {name: orders, type: amqp, failureTransport: failed}
   - {name: mails, type: redis, failureTransport: failed}
   - {name: failed, type: doctrine, inbox: false, redelivery: {maxAge: 48h}}`
-	// observedTransports are the README's, as inbox import writes them.
+	// observedTransports are those of prepare.md, as inbox import writes them.
 	observedTransports = `
   - {name: async, type: doctrine, failureTransport: failed, observe: {queue: default}}
   - {name: failed, type: doctrine, inbox: false, observe: {queue: failed}}`

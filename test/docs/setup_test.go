@@ -11,31 +11,32 @@ import (
 )
 
 const (
+	prepareGuide    = "docs/getting-started/prepare.md"
 	installGuide    = "docs/getting-started/install.md"
 	monitoringGuide = "docs/guides/monitoring.md"
 )
 
-// readmeApplication returns the directory of a Symfony application that has the README's
-// messenger.yaml and inbox.yaml.
-func readmeApplication(t *testing.T) string {
+// preparedApplication returns the directory of a Symfony application that has the messenger.yaml and
+// inbox.yaml of "Prepare your application".
+func preparedApplication(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
 	must.Succeed(t, os.CopyFS(dir, os.DirFS("testdata/application")))
 	for name, pattern := range map[string]string{
-		"config/packages/messenger.yaml": "(?s)```yaml\n(framework:.*?)```",
+		"config/packages/messenger.yaml": "(?s)```yaml\n# config/packages/messenger.yaml\n(framework:.*?)```",
 		"inbox.yaml":                     "(?s)```yaml\n(apiVersion: messaginginbox.*?)```",
 	} {
-		content := search(t, pattern, readme)[0].text
+		content := search(t, pattern, prepareGuide)[0].text
 		must.Succeed(t, os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600))
 	}
 	return dir
 }
 
-// withShorterPeriod edits a manifest as the diff in a page's step "Keep the table small" shows.
-func withShorterPeriod(t *testing.T, page, manifest string) string {
+// withShorterPeriod edits a manifest as the diff in the step "Keep the table small" shows.
+func withShorterPeriod(t *testing.T, manifest string) string {
 	t.Helper()
 	var before, after strings.Builder
-	for line := range strings.Lines(search(t, "(?s)```diff\n(.*?)```", page)[0].text) {
+	for line := range strings.Lines(search(t, "(?s)```diff\n(.*?)```", prepareGuide)[0].text) {
 		marker, text := line[0], line[1:]
 		if marker != '+' {
 			before.WriteString(text)
@@ -49,11 +50,11 @@ func withShorterPeriod(t *testing.T, page, manifest string) string {
 }
 
 // shortenPeriod makes that edit in a directory's inbox.yaml.
-func shortenPeriod(t *testing.T, page, dir string) {
+func shortenPeriod(t *testing.T, dir string) {
 	t.Helper()
 	file := filepath.Join(dir, "inbox.yaml")
 	manifest := string(must.Get(os.ReadFile(file)).Or(t))
-	must.Succeed(t, os.WriteFile(file, []byte(withShorterPeriod(t, page, manifest)), 0o600))
+	must.Succeed(t, os.WriteFile(file, []byte(withShorterPeriod(t, manifest)), 0o600))
 }
 
 // setupStep is a section of a page that a new user of the operator follows.
@@ -63,25 +64,25 @@ type setupStep struct {
 	inApplication bool
 }
 
-// These sections of the README need messages.
+// Several tests refer to these sections.
 const (
-	firstRecordStep = "8. See the first record"
-	smallTableStep  = "9. Keep the table small"
-	auditStep       = "Which failed messages can I retry?"
+	importStep      = "3. Write the manifest"
+	lintStep        = "4. Lint before you deploy"
+	applyStep       = "Apply the manifest"
+	firstRecordStep = "See the first record"
+	smallTableStep  = "Keep the table small"
 )
 
-// setupSteps need a cluster. The installation guide repeats the README's steps after a first attempt.
+// setupSteps need a cluster.
 var setupSteps = []setupStep{
-	{page: readme, title: "1. Install the CLI"},
-	{page: readme, title: "2. Install the operator"},
-	{page: readme, title: "4. Write the manifest", inApplication: true},
-	{page: readme, title: "5. Lint and deploy the application", inApplication: true},
-	{page: readme, title: "6. Apply the manifest", inApplication: true},
+	{page: prepareGuide, title: "1. Install the CLI"},
+	{page: prepareGuide, title: importStep, inApplication: true},
+	{page: prepareGuide, title: lintStep, inApplication: true},
+	{page: installGuide, title: "Install the operator"},
+	{page: installGuide, title: applyStep, inApplication: true},
 	{page: monitoringGuide, title: "Metrics and alerts"},
-	{page: readme, title: firstRecordStep, inApplication: true},
-	{page: readme, title: auditStep, inApplication: true},
-	{page: readme, title: smallTableStep, inApplication: true},
-	{page: installGuide, title: "Install the CLI"},
+	{page: installGuide, title: firstRecordStep, inApplication: true},
+	{page: prepareGuide, title: smallTableStep, inApplication: true},
 	{page: installGuide, title: "Private registry"},
 	{page: installGuide, title: "Check the installation"},
 }
@@ -92,6 +93,9 @@ func (s setupStep) commands(t *testing.T) []command {
 	all := commandsIn(t, section(t, s.page, s.title))
 	if len(all) == 0 {
 		t.Fatalf("%s has no command under %q", s.page, s.title)
+	}
+	if s.title == importStep {
+		return all[:1] // The second command is for cron.
 	}
 	return slices.DeleteFunc(all, func(c command) bool { return strings.Contains(c.text, "your.registry") })
 }
@@ -105,32 +109,32 @@ func setupCommands(t *testing.T) []command {
 	return commands
 }
 
-// importAndLint returns the README's commands that write the manifest and lint the application.
+// importAndLint returns the commands that write the manifest for Kubernetes and lint the application.
 func importAndLint(t *testing.T) (importer, linter command) {
 	t.Helper()
-	importer = commandsIn(t, section(t, readme, "4. Write the manifest"))[0]
-	linter = commandsIn(t, section(t, readme, "5. Lint and deploy the application"))[0]
+	importer = commandsIn(t, section(t, prepareGuide, importStep))[0]
+	linter = commandsIn(t, section(t, prepareGuide, lintStep))[0]
 	return importer, linter
 }
 
-func TestReadme_ExampleIsRightAsCopied(t *testing.T) {
+func TestPrepareGuide_ExampleIsRightAsCopied(t *testing.T) {
 	t.Parallel()
 	importer, linter := importAndLint(t)
-	terminal := newShell(t, readmeApplication(t))
+	terminal := newShell(t, preparedApplication(t))
 	for _, c := range []command{
 		{linter.text + " --strict", linter.output},
 		{"inbox check -f inbox.yaml", "...\nRetention: required 47h, application period 8760h, prune after 8754h"},
 		importer,
-		{"cat inbox.yaml", search(t, manifestBlock, readme)[0].text},
+		{"cat inbox.yaml", search(t, manifestBlock, prepareGuide)[0].text},
 	} {
 		terminal.run(t, c)
 	}
 }
 
-func TestReadme_LastStepShortensPeriod(t *testing.T) {
+func TestPrepareGuide_LastStepShortensPeriod(t *testing.T) {
 	t.Parallel()
-	dir := readmeApplication(t)
-	shortenPeriod(t, readme, dir)
+	dir := preparedApplication(t)
+	shortenPeriod(t, dir)
 	_, linter := importAndLint(t)
 	terminal := newShell(t, dir)
 	terminal.run(t, linter)
@@ -138,9 +142,9 @@ func TestReadme_LastStepShortensPeriod(t *testing.T) {
 }
 
 // Most applications have a sync transport, and many have their own retries or a batch handler.
-func TestReadme_StepsFitOrdinaryApplication(t *testing.T) {
+func TestPrepareGuide_StepsFitOrdinaryApplication(t *testing.T) {
 	t.Parallel()
-	dir := readmeApplication(t)
+	dir := preparedApplication(t)
 	configFile := filepath.Join(dir, "config", "packages", "messenger.yaml")
 	config := strings.NewReplacer(
 		"      async:\n", "      sync: 'sync://'\n      async:\n",
