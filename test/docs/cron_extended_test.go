@@ -29,15 +29,15 @@ const (
 func TestCronGuide_RunsAsDocumented(t *testing.T) {
 	t.Parallel()
 	r := newCronReader(t)
-	r.follow(t, "1. Install the CLI", "2. Enable Symfony's inbox", "3. Write the manifest", "4. Lint before you deploy")
+	r.prepare(t)
 	r.deploy(t)
-	r.follow(t, "6. Set the database URL", "7. Run it once")
+	r.follow(t, "1. Set the database URL", "2. Run it once")
 	r.requirePrivateURL(t)
 	must.Equal(t, r.hold(t).Round(time.Minute), 2*time.Minute, "first hold")
 
-	r.follow(t, "8. Schedule and monitor it")
+	r.follow(t, "3. Schedule and monitor it")
 	handleMessage(t, r.database)
-	r.follow(t, "9. See the first record", "Monitor")
+	r.follow(t, "4. See the first record", "Monitor")
 	must.Equal(t, len(r.crontab), 2, "lines of the crontab")
 	heartbeat, agent := r.crontab[0], r.crontab[1]
 	r.requireMonitoredRuns(t, heartbeat)
@@ -62,14 +62,17 @@ func TestCronGuide_RunsAsDocumented(t *testing.T) {
 func TestCronGuide_DeletesEarlyOnlyAfterLastStep(t *testing.T) {
 	t.Parallel()
 	r := newCronReader(t)
-	r.follow(t, "1. Install the CLI", "2. Enable Symfony's inbox", "3. Write the manifest")
+	r.prepare(t)
 	r.deploy(t)
-	r.follow(t, "6. Set the database URL", "7. Run it once", "8. Schedule and monitor it")
+	r.follow(t, "1. Set the database URL", "2. Run it once", "3. Schedule and monitor it")
 	ageLeases(t, r.database, time.Hour) // ends the hold
 	prune := func() { must.Equal(t, r.runFromCron(t, r.crontab[0], 0), "", "output of a healthy run") }
 
 	must.EqualList(t, survivorsOf(t, r.database, prune, "finished", "waiting"), []string{"finished", "waiting"})
-	r.follow(t, "10. Keep the table small")
+	blocks := r.on(prepareGuide).blocks(t, smallTableStep)
+	edit, check := blocks[0], blocks[1] // The third block is for Kubernetes.
+	r.do(t, edit)
+	r.do(t, check)
 	must.EqualList(t, survivorsOf(t, r.database, prune, "finished", "waiting"), []string{"waiting"})
 }
 
@@ -77,7 +80,9 @@ func TestCronGuide_RunsWithCompose(t *testing.T) {
 	t.Parallel()
 	r := newCronReader(t)
 	r.installDocker(t, "DATABASE_URL='"+r.symfonyURL()+"'")
-	r.follow(t, "Build the CLI's image", "2. Enable Symfony's inbox", "Prepare the application")
+	r.follow(t, "Build the CLI's image")
+	r.on(prepareGuide).follow(t, "2. Enable Symfony's inbox")
+	r.follow(t, "Prepare the application")
 	must.Equal(t, r.dockerfile, "COPY --from="+cliImage(t)+" "+entrypoint(t)+" /usr/bin/inbox")
 	r.deploy(t)
 	r.follow(t, "Build on the server", "Run it in the container")
@@ -104,14 +109,14 @@ func TestCronGuide_RenewsForRedis(t *testing.T) {
 	r := newCronReader(t, "localhost:6379", server.Address())
 	pgtest.ExecuteAt(t, r.database, symfony.InboxTable, symfony.InboxIndex, recordOfFailedMessage)
 
-	r.follow(t, "1. Install the CLI")
+	r.on(prepareGuide).follow(t, "1. Install the CLI")
 	r.followQueuesGuide(t, "Redis from cron")
 	r.requireRenewedRecord(t)
 	must.Equal(t, r.hold(t).Round(24*time.Hour), 48*time.Hour, "first hold")
 
 	r.terminal.run(t, command{"inbox lint -f inbox.yaml", "errors: 0, warnings: 0, notes: 0 (searched src)"})
 	r.installDocker(t, "")
-	r.follow(t, "8. Schedule and monitor it")
+	r.follow(t, "3. Schedule and monitor it")
 	must.Equal(t, len(r.crontab), 2, "lines of the crontab, with and without Compose")
 	for _, job := range r.crontab {
 		must.Equal(t, r.runFromCron(t, job, 0), "", job)
@@ -134,9 +139,9 @@ func TestCronGuide_RenewsForAnotherDatabase(t *testing.T) {
 	pgtest.ExecuteAt(t, r.server.URLFor("app", appPassword, "queues"), symfony.MessagesTable, failedMessage)
 	pgtest.ExecuteAt(t, r.database, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable, recordOfFailedMessage)
 
-	r.follow(t, "1. Install the CLI")
+	r.on(prepareGuide).follow(t, "1. Install the CLI")
 	r.followQueuesGuide(t, "Another database from cron")
-	r.follow(t, "8. Schedule and monitor it")
+	r.follow(t, "3. Schedule and monitor it")
 	must.Equal(t, r.runFromCron(t, r.crontab[0], 0), "", "output of a healthy run")
 	r.requireRenewedRecord(t)
 }
@@ -150,9 +155,9 @@ func TestCronGuide_WarnsOfUnreachableRabbitMQ(t *testing.T) {
   spec: {retention: {applicationPeriod: 7d},
     discardsFailedMessages: true, transports: [{name: async, type: amqp, observe: {queue: messages}}]}}`)
 
-	r.follow(t, "1. Install the CLI")
+	r.on(prepareGuide).follow(t, "1. Install the CLI")
 	r.followQueuesGuide(t, "RabbitMQ from cron")
-	r.follow(t, "8. Schedule and monitor it")
+	r.follow(t, "3. Schedule and monitor it")
 	must.Contain(t, r.runFromCron(t, r.crontab[0], 0), "Warning: Cannot probe transport async", "127.0.0.1:1")
 	must.Equal(t, r.heartbeats.Load(), 1, "heartbeats")
 }
@@ -161,7 +166,8 @@ func TestCronGuide_ExplainsMissingTable(t *testing.T) {
 	t.Parallel()
 	r := newCronReader(t)
 	pgtest.ExecuteAt(t, r.database, symfony.MessagesTable)
-	r.follow(t, "1. Install the CLI", "3. Write the manifest", "6. Set the database URL")
+	r.prepare(t)
+	r.follow(t, "1. Set the database URL")
 	r.terminal.run(t, command{text: ". ~/.inbox.env"})
 	r.follow(t, "The table is missing")
 }
@@ -199,10 +205,20 @@ func (r cronReader) symfonyURL() string {
 	return fmt.Sprintf("postgresql://app:%s@%s:%d/app?serverVersion=16", appPasswordInURL, r.server.Host(), r.server.Port())
 }
 
+// prepare follows "Prepare your application" up to the deployment.
+func (r cronReader) prepare(t *testing.T) {
+	t.Helper()
+	guide := r.on(prepareGuide)
+	guide.follow(t, "1. Install the CLI", "2. Enable Symfony's inbox")
+	importForCron := guide.blocks(t, importStep)[1]
+	guide.do(t, importForCron)
+	guide.follow(t, lintStep)
+}
+
 // deploy creates the tables of an application in which one message failed before the inbox existed.
 func (r cronReader) deploy(t *testing.T) {
 	t.Helper()
-	r.follow(t, "5. Create the table and deploy")
+	r.on(prepareGuide).follow(t, "5. Create the table and deploy")
 	// The installed Symfony predates the inbox, so these statements stand for its migration.
 	pgtest.ExecuteAt(t, r.database, symfony.InboxTable, symfony.InboxIndex)
 	pgtest.ExecuteAt(t, r.database, symfony.MessagesTable, failedMessage)

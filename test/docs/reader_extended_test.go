@@ -28,6 +28,13 @@ func newReader(t *testing.T, page, database string, replacements ...string) *rea
 	return r
 }
 
+// on returns a reader of another page on the same machine. Its crontab and Dockerfile are copies.
+func (r *reader) on(page string) *reader {
+	other := *r
+	other.page = page
+	return &other
+}
+
 // follow saves the files and runs the commands of each section, in order.
 func (r *reader) follow(t *testing.T, headings ...string) {
 	t.Helper()
