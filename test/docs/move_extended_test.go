@@ -67,10 +67,11 @@ func (i leasedInbox) records(t *testing.T) int {
 	return pgtest.ValueAt[int](t, i.url, "SELECT count(*) FROM messenger_inbox WHERE consumer = 'async'")
 }
 
-// smallTableManifest returns the imported manifest after the last step, which sets a period of 30 days.
+// smallTableManifest returns the manifest for cron after the last step, which sets a period of 30 days.
 func smallTableManifest(t *testing.T) string {
 	t.Helper()
-	return withShorterPeriod(t, search(t, manifestBlock, prepareGuide)[0].text)
+	forKubernetes := search(t, manifestBlock, prepareGuide)[0].text
+	return withShorterPeriod(t, strings.Replace(forKubernetes, "  namespace: shop\n", "", 1))
 }
 
 // moveCommands returns the CLI commands of the guide's two sections that have any.
