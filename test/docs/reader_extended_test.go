@@ -20,6 +20,7 @@ func newReader(t *testing.T, page, database string, replacements ...string) *rea
 	r := &reader{page: page, home: t.TempDir(), app: t.TempDir(), bin: t.TempDir(), database: database}
 	r.replacements = slices.Concat(replacements, []string{
 		"sudo install bin/inbox", "ln -s " + must.Get(exec.LookPath("inbox")).Or(t),
+		"sudo ln", "ln",
 		"/usr/local/bin", r.bin,
 		"/srv/app", r.app,
 	})
