@@ -95,6 +95,7 @@ func TestAuditList_YearsOldFailureQueue(t *testing.T) {
 	page := must.Get(os.ReadFile("../../docs/getting-started/prepare.md")).Or(t)
 	example := regexp.MustCompile("(?s)```yaml\n(apiVersion: messaginginbox.*?)```").FindSubmatch(page)[1]
 	example = regexp.MustCompile("#period: .*").ReplaceAll(example, []byte("period: 168h"))
+	example = regexp.MustCompile("  namespace: .*\n").ReplaceAll(example, nil) // as for cron, and in editScanState
 	file := filepath.Join(t.TempDir(), "inbox.yaml")
 	must.Succeed(t, os.WriteFile(file, example, 0o600))
 	prune := command(url, "prune", "-f", file, "-o", "json")
