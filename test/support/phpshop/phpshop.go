@@ -39,7 +39,7 @@ func (s Shop) Run(ctx context.Context, args ...string) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
 	defer cancel()
-	script := filepath.Join(root, "test/e2e/testdata/shop/console.php")
+	script := filepath.Join(root, "test", "e2e", "testdata", "shop", "console.php")
 	cmd := exec.CommandContext(ctx, "php", append([]string{script}, args...)...)
 	cmd.Env = append(os.Environ(),
 		"DATABASE_URL="+s.DatabaseURL,
