@@ -40,7 +40,7 @@ nav:
   - GitOps: docs/guides/gitops.md
   - Monitoring: docs/guides/monitoring.md
   - kubectl plugin: docs/guides/kubectl-plugin.md
-  - Rename, move or retire: docs/guides/move.md
+  - Move, restore or reset: docs/guides/move.md
   - Scaling: docs/guides/scaling.md
   - Runbook: docs/guides/runbook.md
 - Concepts:
