@@ -80,6 +80,32 @@ func ScannedTransports(spec *v1alpha1.MessagingInboxSpec) []*v1alpha1.Transport 
 	return scanned
 }
 
+// FailureQueues returns the names of the ScannedTransports that, according to the spec, hold only failed
+// messages: they have no inbox, are no outbox, and share their queue with no other transport.
+func FailureQueues(spec *v1alpha1.MessagingInboxSpec) (names []string) {
+	for _, t := range ScannedTransports(spec) {
+		hasOtherUse := slices.ContainsFunc(spec.Transports, func(other v1alpha1.Transport) bool {
+			sharesQueue := other.Name != t.Name && sameQueue(t, &other)
+			return sharesQueue || other.Outbox == t.Name
+		})
+		if !t.HasInbox() && !hasOtherUse {
+			names = append(names, string(t.Name))
+		}
+	}
+	return names
+}
+
+// sameQueue reports whether the spec places other in the queue of a scanned transport.
+func sameQueue(scanned, other *v1alpha1.Transport) bool {
+	if !canScan(other) || queueLocation(scanned) != queueLocation(other) {
+		return false
+	}
+	queue := func(t *v1alpha1.Transport) string {
+		return cmp.Or(cmp.Or(t.Observe, &v1alpha1.ObserveSpec{}).Queue, "default")
+	}
+	return queue(scanned) == queue(other)
+}
+
 // Renews reports whether runs scan queues: declared ones, or tables that the catalog has revealed.
 // queueTables is the result of CountQueueTables.
 func Renews(spec *v1alpha1.MessagingInboxSpec, queueTables int) bool {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
@@ -36,6 +37,8 @@ type Renewal struct {
 	// Recorded are the transports that write a record for every handled message. For each, a scan stores the
 	// evidence that the audit needs for the verdict not-handled. See lease.Completeness.
 	Recorded []string
+	// FailureQueues are the transports that hold only failed messages. They affect only the advice in a report.
+	FailureQueues []string
 	// Collected is the age from which Symfony is assumed to delete a record that is not renewed.
 	Collected time.Duration
 	// MaxDowntime is the age up to which an unreadable message in a work queue is ignored.
@@ -256,7 +259,21 @@ func (n *renewer) visitUnreadable(m queuescan.Message, from origin) {
 		n.unreadableMessages.add(m, "If it is a work queue, set observe.table on its transport. "+
 			queuescan.ExclusionAdvice(m.Source.String()))
 	case !coveredByMaxAge:
-		n.unreadableMessages.add(m, redelivery.UnreadableAdvice)
+		n.unreadableMessages.add(m, renewal.unreadableAdvice(m.Transport))
+	}
+}
+
+// unreadableAdvice returns the next step for an unreadable message of a transport, which is "" if unknown.
+// It suggests removal only for a failure queue: in an outbox or a work queue, the message may be healthy.
+func (r *Renewal) unreadableAdvice(transport string) string {
+	switch {
+	case transport == "":
+		return "If that is a work queue, set observe.queue on each failure transport and outbox; otherwise run inbox audit --list"
+	case slices.Contains(r.FailureQueues, transport):
+		return fmt.Sprintf("Check in the application's data whether its work was done, then retry or remove the message. "+
+			"Or declare a redelivery.maxAge for transport %q that covers the message; after that age, its record can be deleted", transport)
+	default:
+		return "If that is an outbox, let the relay publish the message; otherwise run inbox audit --list"
 	}
 }
 

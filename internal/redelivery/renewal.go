@@ -155,8 +155,3 @@ func (p RenewalPolicy) WithoutSnapshot() RenewalPolicy {
 	separate.Hold = max(p.Hold, separate.Lag-p.Threshold-p.Interval)
 	return separate
 }
-
-// UnreadableAdvice is the next step for a message without a readable id. It does not suggest removal,
-// because the message may be a healthy one in an outbox or in a work queue.
-const UnreadableAdvice = "If that is a work queue, set observe.queue on each failure transport and outbox; " +
-	"otherwise run inbox audit --list"

@@ -5,6 +5,7 @@ package queuescan
 import (
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/url"
 	"slices"
@@ -107,14 +108,15 @@ func TestTableReader_VisitsEachRowOnceIfTooManyAreInconclusive(t *testing.T) {
 	must.Equal(t, strings.Join(rows, " "), "1 2 3 4 5 6")
 }
 
-func TestQueueNames_RequiresEveryNameInTheTable(t *testing.T) {
+func TestQueueOwners_RequiresEveryNameInTheTable(t *testing.T) {
 	failed, _ := newTable(t)
 	outbox, elsewhere := failed, failed
 	outbox.Place.Queue, elsewhere.Place = "outbox", probe.Place{Table: "other", Queue: "other"}
-	must.EqualList(t, queueNames([]probe.Target{outbox, elsewhere, failed}, failed), []string{"outbox", "failed"})
+	owners := queueOwners([]probe.Target{outbox, elsewhere, failed}, failed)
+	must.EqualList(t, slices.Sorted(maps.Keys(owners)), []string{"failed", "outbox"})
 
 	stream := must.Get(probe.NewTarget("failed", "redis", "redis://localhost/failed", probe.Place{Queue: "failed"})).Or(t)
-	must.EqualList(t, queueNames([]probe.Target{stream}, stream), nil)
+	must.Equal(t, queueOwners([]probe.Target{stream}, stream) == nil, true)
 }
 
 // countingWriter adds the size of each write to a total.

@@ -52,6 +52,8 @@ type Message struct {
 	// InWorkQueue reports that Queue is known not to be the queue of a target, because every target
 	// in the message's table names another queue.
 	InWorkQueue bool
+	// Transport is the only target whose queue holds the message. It is empty if that is not known.
+	Transport string
 
 	// Only ScanDetails sets the following fields.
 
@@ -118,9 +120,11 @@ func scanAll(ctx context.Context, targets []probe.Target, how mode, visit func(M
 			continue
 		}
 		var visitErr error
-		names := queueNames(targets, target)
+		owners := queueOwners(targets, target)
 		source, err := scan(ctx, target, how.details, func(m Message) error {
-			m.InWorkQueue = names != nil && !slices.Contains(names, m.Queue)
+			owner, isTarget := owners[m.Queue]
+			m.InWorkQueue = owners != nil && !isTarget
+			m.Transport = cmp.Or(m.Transport, owner)
 			visitErr = visit(m)
 			return visitErr
 		})
@@ -148,9 +152,11 @@ func scanAll(ctx context.Context, targets []probe.Target, how mode, visit func(M
 	return sources, firstErr
 }
 
-// queueNames returns the queues of the targets that share a Doctrine table with table. It returns nil
-// if one of them does not name its queue, because Symfony's default would be a guess.
-func queueNames(targets []probe.Target, table probe.Target) (names []string) {
+// queueOwners maps the queues of the targets that share a Doctrine table with table to their transports,
+// or to "" if several use the queue. It returns nil for a stream. It also returns nil if a target does
+// not name its queue, because Symfony's default would be a guess.
+func queueOwners(targets []probe.Target, table probe.Target) map[string]string {
+	owners := map[string]string{}
 	for _, target := range targets {
 		if !target.SameTable(table) {
 			continue
@@ -159,7 +165,14 @@ func queueNames(targets []probe.Target, table probe.Target) (names []string) {
 			return nil
 		}
 		_, name := target.DoctrineTable()
-		names = append(names, name)
+		if _, isShared := owners[name]; isShared {
+			owners[name] = ""
+		} else {
+			owners[name] = target.Transport
+		}
 	}
-	return names
+	if len(owners) == 0 {
+		return nil
+	}
+	return owners
 }

@@ -37,7 +37,7 @@ func scanStream(ctx context.Context, target probe.Target, details bool, visit fu
 	stream, delayed, _ := target.StreamKeys()
 	source := queuestate.Source{Name: "stream " + stream, Server: target.Keyspace()}
 	visitEntry := func(row, entry string) error {
-		m := Message{Source: source, Queue: target.Transport, Row: row, Created: probe.EntryTime(row)}
+		m := Message{Source: source, Queue: target.Transport, Transport: target.Transport, Row: row, Created: probe.EntryTime(row)}
 		readEntry(entry).fill(&m, details)
 		return visit(m)
 	}

@@ -45,6 +45,7 @@ func ForPrune(d *policy.Decision) Config {
 	prune.Renewal = d.Renewal
 	prune.MaxDuration = pruning.MaxDuration.Duration
 	prune.ExcludedTables, prune.WorkTables = policy.DoctrineTables(&d.Spec, d.SchemaName)
+	prune.FailureQueues = policy.FailureQueues(&d.Spec)
 	prune.NamedTables = policy.NamedTables(&d.Spec)
 	for i := range d.Spec.Transports {
 		if t := &d.Spec.Transports[i]; !t.BatchHandlers && slices.Contains(prune.Transports, string(t.Name)) {

@@ -70,6 +70,8 @@ type Prune struct {
 	Renewal policy.RenewalPlan `json:"renewal,omitzero"`
 	// Recorded are the Transports without batch handlers.
 	Recorded []string `json:"recorded,omitempty"`
+	// FailureQueues names the Queues that hold only failed messages. See policy.FailureQueues.
+	FailureQueues []string `json:"failureQueues,omitempty"`
 	// After Queues, the other queue tables of the inbox's schema are scanned. See policy.DoctrineTables.
 	ExcludedTables []string `json:"excludedTables,omitempty"`
 	WorkTables     []string `json:"workTables,omitempty"`

@@ -64,8 +64,8 @@ func prunerOptions(config runconfig.Config, env runconfig.Connections, missingTa
 	if prune.Renews() {
 		options.Renewal = &pruner.Renewal{
 			Policy: prune.Renewal.Policy, Scope: prune.Renewal.Scope, MaxAge: prune.Renewal.MaxAge,
-			MaxDowntime: prune.Renewal.MaxDowntime,
-			Recorded:    prune.Recorded, Collected: prune.Renewal.Collected,
+			MaxDowntime: prune.Renewal.MaxDowntime, FailureQueues: prune.FailureQueues,
+			Recorded: prune.Recorded, Collected: prune.Renewal.Collected,
 			Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]queuestate.Source, error) {
 				targets, unresolved := ScanTargets(config, env, pruneLimits())
 				sources, err := queuescan.Scan(ctx, targets, visit)
