@@ -35,7 +35,8 @@ func wrap(text string, width int) string {
 	var lines []string
 	for line := range strings.SplitSeq(text, "\n") {
 		indent := visibleLength(margin.FindString(line))
-		if indent > width/2 { // The second column would be too narrow for its words.
+		tooLong := visibleLength(line) > width
+		if tooLong && indent > width/2 { // The second column would be too narrow for its words.
 			line, indent = unalign(line, indent)
 		}
 		for visibleLength(line) > width {

@@ -34,6 +34,12 @@ func TestWrap_IndentsLastColumnOfTable(t *testing.T) {
 	must.Equal(t, wrap("a  b  c  one two three four", 22), "a  b  c  one two three\n         four")
 }
 
+func TestWrap_KeepsWideTableThatFits(t *testing.T) {
+	const table = "QUEUE   TABLE                      MESSAGES  OLDEST MESSAGE\n" +
+		"failed  public.messenger_messages  1         40d ago\n"
+	must.Equal(t, wrap(table, 80), table)
+}
+
 func TestWrap_UnalignsWideColumn(t *testing.T) {
 	must.Equal(t, wrap("  --a-long-flag      one two three four", 24), "  --a-long-flag  one two\n        three four")
 }
