@@ -14,10 +14,12 @@ manifest's spec.database.secretRef.key is set to a key other than DATABASE_URL.`
 // databaseEnvironment returns the command's variables, without DATABASE_URL if the manifest rules it out.
 func databaseEnvironment(command *cobra.Command, inbox *v1alpha1.MessagingInbox) runconfig.Env {
 	env := environment(command)
-	if !env.FallsBack() || runconfig.AllowsFallback(&inbox.Spec) {
+	if runconfig.AllowsFallback(&inbox.Spec) {
 		return env
 	}
-	printNote(command.ErrOrStderr(), "DATABASE_URL is not used, because spec.database.secretRef.key is not DATABASE_URL.")
+	if env.FallsBack() {
+		printNote(command.ErrOrStderr(), "DATABASE_URL is not used, because spec.database.secretRef.key is not DATABASE_URL.")
+	}
 	return env.WithoutFallback()
 }
 

@@ -56,9 +56,10 @@ func (e Env) FallsBack() bool {
 	return !hasOwnURL && e[ApplicationURLVariable] != ""
 }
 
-// WithoutFallback returns a copy of e that never falls back to DATABASE_URL.
+// WithoutFallback returns a copy of e that never falls back to DATABASE_URL, and whose errors do not suggest it.
 func (e Env) WithoutFallback() Env {
-	env := maps.Clone(e)
+	env := Env{DatabasePrefix + URLSuffix: ""}
+	maps.Copy(env, e)
 	delete(env, ApplicationURLVariable)
 	return env
 }
@@ -146,7 +147,7 @@ func (e Env) read(variable string) (map[string][]byte, error) {
 	value := []byte(e[variable])
 	prefix := strings.TrimSuffix(variable, URLSuffix)
 	if len(value) == 0 {
-		return nil, invalidURL("the environment variable %s is unset or empty; set it to the connection URL", variable)
+		return nil, e.missingURL(variable)
 	}
 	// The variable holds either a URL or a CA bundle. The caller reads only the key that it expects.
 	return map[string][]byte{
@@ -155,6 +156,17 @@ func (e Env) read(variable string) (map[string][]byte, error) {
 		credentials.KeySentinelUsername: []byte(e[prefix+SentinelUsernameSuffix]),
 		credentials.KeySentinelPassword: []byte(e[prefix+SentinelPasswordSuffix]),
 	}, nil
+}
+
+// missingURL returns the error for a variable without a value. It names DATABASE_URL if that would be used.
+func (e Env) missingURL(variable string) error {
+	const notRead = "Files such as .env.local are not read"
+	_, isSet := e[variable]
+	if variable == DatabasePrefix+URLSuffix && !isSet {
+		return invalidURL("the environment variable %s is unset or empty, and so is %s; set either to the connection URL. %s",
+			variable, ApplicationURLVariable, notRead)
+	}
+	return invalidURL("the environment variable %s is unset or empty; set it to the connection URL. %s", variable, notRead)
 }
 
 // readCertificate returns a connection's client certificate together with its key.
