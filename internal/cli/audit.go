@@ -254,8 +254,16 @@ func printAudit(out io.Writer, r audit.Report, retentionNote string) error {
 	return s.print(text.String())
 }
 
+// noRecordsNote qualifies a good result, which an unused inbox or the wrong database would give too.
+func noRecordsNote(s stream) string {
+	return s.Caution("The table has no records.") + " If messages were handled, run inbox lint on the application."
+}
+
 func auditFindings(s stream, r audit.Report, retentionNote string) []string {
 	lines := skippedTables(r)
+	if r.EstimatedRecords == 0 { // Small counts are exact.
+		lines = append(lines, noRecordsNote(s))
+	}
 	if r.Renewed > 0 {
 		lines = append(lines, fmt.Sprintf("Waiting messages whose records are renewed on time: %d (last scan %s ago)",
 			r.Renewed, duration.HumanDuration(max(r.Time.Sub(r.LastRenewal), 0))))

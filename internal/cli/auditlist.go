@@ -193,7 +193,7 @@ func (p *listPrinter) legend(s stream) string {
 		text += "  " + paintVerdict(s, label) + padding + "  " + s.clean(meaning) + "\n"
 	}
 	if p.found[audit.Handled] {
-		line(string(audit.Handled), "The inbox has a record of the message: do not retry it.")
+		line(string(audit.Handled), "The inbox has a record of the message. Its work is done, so it needs no retry.")
 	}
 	if p.found[audit.NotHandled] {
 		line(string(audit.NotHandled), "The inbox has no record of the message, and would still have one if it had been handled. "+

@@ -87,7 +87,7 @@ func TestAuditList_YearsOldFailureQueue(t *testing.T) {
 			must.Equal(t, got.Verdict, want, name)
 		}
 	}
-	finish(t, command(url, "audit", "--list"), nil).must(t, exitDone, "3y", plain.ID, " handled\n", "do not retry")
+	finish(t, command(url, "audit", "--list"), nil).must(t, exitDone, "3y", plain.ID, " handled\n", "needs no retry")
 
 	for _, entry := range auditList(t, url, "--verdict", "unreadable") {
 		must.Get(conn.Exec(t.Context(), `DELETE FROM messenger_messages WHERE id::text = $1`, entry.Row)).Or(t)
@@ -132,7 +132,7 @@ func TestAuditList_UsesLatestStampAndSelectsFailedMessages(t *testing.T) {
 
 	enqueue("evil\x1b[2J\n", "\x1b[2J\t\n", 2500, "a")
 	o := finish(t, command(url, "audit", "--list"), nil).must(t, exitDone,
-		`App\Message\Order`, " handled\n", "do not retry", `Not listed: 1 message without a failure stamp in queue "parked"`)
+		`App\Message\Order`, " handled\n", "needs no retry", `Not listed: 1 message without a failure stamp in queue "parked"`)
 	must.Equal(t, len(listedRow.FindAllString(o.stdout, -1)), 2+2500, "rows")
 	must.Equal(t, strings.ContainsAny(o.stdout, "\x1b{"), false, "an escape or a payload is printed")
 

@@ -78,7 +78,7 @@ ROW  AGE   CLASS  MESSAGE ID                            VERDICT
 1    120d  Mail   01a2a84e-7c65-79b1-8e31-5f0c2d9b7a44  unknown (1)
 
 What the verdicts mean:
-  handled      The inbox has a record of the message: do not retry it.
+  handled      The inbox has a record of the message. Its work is done, so it needs no retry.
   unknown (1)  It is old. Before you retry it, check in the application's data whether its work was
                done.
   unknown (2)  It is batched. Before you retry it, check in the application's data whether its work

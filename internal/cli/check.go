@@ -20,6 +20,7 @@ import (
 	"github.com/messaginginbox/operator/internal/cli/statusview"
 	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/manifest"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/internal/standalone"
 )
@@ -76,7 +77,7 @@ code of "inbox prune" instead.`,
 			if environment(command).FallsBack() {
 				printNote(command.ErrOrStderr(), "The check does not use DATABASE_URL. To inspect the database, set INBOX_DATABASE_URL.")
 			}
-			return printChecks(command.OutOrStdout(), output, checkAll(command.Context(), inboxes, env))
+			return printChecks(command, output, checkAll(command.Context(), inboxes, env))
 		},
 	}
 	addManifestFlags(command, &files, &output)
@@ -119,6 +120,7 @@ type checkReport struct {
 	LastScans []leaseScan `json:"lastScans,omitempty"`
 	// leaseUnknown means that one of the other leases may be the resource's own.
 	leaseUnknown bool
+	probes       standalone.Probes
 }
 
 // leaseScan says when a lease last scanned its queues.
@@ -166,12 +168,14 @@ func checkAll(ctx context.Context, inboxes []*v1alpha1.MessagingInbox, env runco
 			Scan:              result.Scan,
 			Renewal:           inbox.Status.Renewal,
 			LastScans:         leaseScans(result),
+			probes:            result.Probes,
 		})
 	}
 	return reports
 }
 
-func printChecks(out io.Writer, format string, checks []checkReport) error {
+func printChecks(command *cobra.Command, format string, checks []checkReport) error {
+	out := command.OutOrStdout()
 	allReady := !slices.ContainsFunc(checks, func(report checkReport) bool { return !report.Ready })
 	var err error
 	if format == outputJSON {
@@ -185,30 +189,41 @@ func printChecks(out io.Writer, format string, checks []checkReport) error {
 	if err != nil {
 		return err
 	}
+	// A pipeline may discard standard output, so the error repeats the cause unless it follows the table.
+	followsTable := format == outputText && sameFile(out, command.ErrOrStderr())
+	var failures []error
 	for i := range checks {
-		if err := checks[i].failure(); err != nil {
-			return err
+		switch failure := checks[i].failure(); {
+		case failure == nil:
+		case followsTable:
+			failures = append(failures, errors.New(failure.verdict))
+		default:
+			failures = append(failures, fmt.Errorf("%s: %s", failure.verdict, display.OneLine(failure.cause)))
 		}
 	}
-	return nil
+	return errors.Join(failures...)
 }
 
-// failure returns the reason why the check fails, or nil. The error includes the cause, because a
-// pipeline may discard standard output.
-func (r *checkReport) failure() error {
+// checkFailure has a verdict, such as "orders would not be Ready (TooShort)", and the message of its cause.
+type checkFailure struct{ verdict, cause string }
+
+// condition returns an empty condition if the report has none of that type.
+func (r *checkReport) condition(conditionType string) *metav1.Condition {
+	return cmp.Or(meta.FindStatusCondition(r.Conditions, conditionType), &metav1.Condition{})
+}
+
+// failure returns the reason why the check fails, or nil.
+func (r *checkReport) failure() *checkFailure {
 	name := qualified(r.Namespace, r.Name)
-	find := func(conditionType string) *metav1.Condition {
-		return cmp.Or(meta.FindStatusCondition(r.Conditions, conditionType), &metav1.Condition{})
+	because := func(result string, cause *metav1.Condition) *checkFailure {
+		return &checkFailure{verdict: fmt.Sprintf("%s %s (%s)", name, result, cause.Reason), cause: cause.Message}
 	}
-	because := func(result string, cause *metav1.Condition) error {
-		return fmt.Errorf("%s %s (%s): %s", name, result, cause.Reason, display.OneLine(cause.Message))
-	}
-	renewed := find(v1alpha1.ConditionRecordsRenewed)
-	pruning := find(v1alpha1.ConditionPruningHealthy)
+	renewed := r.condition(v1alpha1.ConditionRecordsRenewed)
+	pruning := r.condition(v1alpha1.ConditionPruningHealthy)
 	isScanIncomplete := r.Scan != nil && r.Scan.Unreadable > 0
 	switch {
 	case !r.Ready:
-		return because("would not be Ready", find(v1alpha1.ConditionReady))
+		return because("would not be Ready", r.condition(v1alpha1.ConditionReady))
 	case renewed.Reason == v1alpha1.ReasonRenewalOverdue:
 		return because("has missed its renewal deadline", renewed)
 	// The remaining cases do not affect Ready. Fail anyway, so that the cause is corrected before
@@ -218,7 +233,7 @@ func (r *checkReport) failure() error {
 	case pruning.Status == metav1.ConditionFalse:
 		return because("would not be pruned", pruning)
 	case isScanIncomplete:
-		return fmt.Errorf("%s would not be pruned: %s", name, display.OneLine(r.Scan.Problem))
+		return &checkFailure{verdict: name + " would not be pruned", cause: r.Scan.Problem}
 	}
 	return nil
 }
@@ -245,14 +260,55 @@ func printCheckTable(destination stream, checks []checkReport) error {
 		for _, unread := range report.Unread {
 			_, _ = fmt.Fprintln(out, display.OneLine(unread))
 		}
+		out.WriteString(report.conclusion(destination))
 	}
 	return destination.print(out.String())
 }
 
-// printConditions prints a table of the conditions, followed by the warnings.
+// conclusion returns a line for all that was not inspected, and the verdict if the check passes.
+func (r *checkReport) conclusion(destination stream) string {
+	var text string
+	switch {
+	case !r.DatabaseInspected:
+		text = "Not inspected: the database and the queues. Set " + databaseURLVariable + " to do so.\n"
+	case !r.connected():
+		text = "Not inspected: the tables and the queues.\n"
+	}
+	if r.failure() == nil {
+		verdict := destination.Good(qualified(r.Namespace, r.Name) + " passes the check.")
+		text += verdict + " " + display.OneLine(r.condition(v1alpha1.ConditionReady).Message) + "\n"
+	}
+	return text
+}
+
+func (r *checkReport) connected() bool {
+	return meta.IsStatusConditionTrue(r.Conditions, v1alpha1.ConditionDatabaseReachable)
+}
+
+// isRedundant reports whether a condition says only what another condition, or the conclusion, says.
+func (r *checkReport) isRedundant(c *metav1.Condition) bool {
+	switch {
+	case !slices.Contains(policy.Checks(), c.Type): // Ready, Stalled and Reconciling
+		return true
+	case r.connected():
+		return false
+	case c.Reason == v1alpha1.ReasonBlocked:
+		return !r.Ready
+	default:
+		return c.Reason == v1alpha1.ReasonNotInspected || c.Reason == v1alpha1.ReasonPending
+	}
+}
+
+// printConditions prints a table of the conditions, followed by the warnings. Each problem appears once.
 func printConditions(out *strings.Builder, report *checkReport, destination stream) {
 	rows := [][]string{{"CONDITION", destination.Neutral("STATUS"), "REASON", "MESSAGE"}}
 	for _, c := range report.Conditions {
+		if report.isRedundant(&c) {
+			continue
+		}
+		if c.Reason == v1alpha1.ReasonProbeFailed && report.probes.ExplainedBy(report.condition(v1alpha1.ConditionRecordsRenewed).Message) {
+			c.Message = "See RecordsRenewed above."
+		}
 		if c.Type == v1alpha1.ConditionRecordsProtected && len(report.Warnings) > 0 {
 			c.Message = "See the warnings below."
 		}
@@ -296,7 +352,11 @@ func readManifests(files []string) ([]*v1alpha1.MessagingInbox, error) {
 			errs = append(errs, err)
 		}
 	}
-	return inboxes, errors.Join(errs...)
+	err := errors.Join(errs...)
+	if errors.Is(err, manifest.ErrInvalid) {
+		err = fmt.Errorf("%w\nTo generate a manifest from Symfony's configuration, run inbox import", err)
+	}
+	return inboxes, err
 }
 
 // orEmpty replaces nil, which JSON would show as null, with an empty list.

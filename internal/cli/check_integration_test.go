@@ -145,7 +145,7 @@ func TestCheck_ReportsFailedQueries(t *testing.T) {
 			holder := pgtest.Connect(t, target)
 			pgtest.Execute(t, holder, `BEGIN; LOCK TABLE `+test.locked)
 			out := runCheck(t, target).must(t, exitFailure, fmt.Sprintf("is locked by pid %d ", holder.PgConn().PID()),
-				"SchemaReady        True     Succeeded", "Ready              Unknown  LockTimeout")
+				"SchemaReady        True     Succeeded", "would not be Ready (LockTimeout)")
 			var unknown []string
 			for line := range strings.Lines(out.stdout) {
 				if what, found := strings.CutPrefix(line, "Cannot read the table's "); found {

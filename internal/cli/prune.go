@@ -77,7 +77,11 @@ func (p *pruneFlags) run(command *cobra.Command) error {
 	if !p.quiet {
 		announceFallback(command, env)
 	}
-	report, err := p.prune(command, inbox, env)
+	plan := standalone.PlanPruning(command.Context(), inbox, env, p.dryRun)
+	report, err := p.prune(command, plan, env)
+	if warning := plan.ProbeWarning(report.Scan); warning != "" {
+		printWarning(command.ErrOrStderr(), "%s", warning)
+	}
 	scan := runner.ScanResult(report.Scan)
 	// The scan's errors come first, so that they decide the exit code.
 	err = errors.Join(scanError(scan), lateError(report.Scan), runner.PruneError(report, err))
@@ -95,7 +99,11 @@ func (p *pruneFlags) run(command *cobra.Command) error {
 		return errors.Join(runner.Publish(command.OutOrStdout(), "", report), err)
 	}
 	out := newStream(command.OutOrStdout())
-	return errors.Join(out.print(scanText(scan, report.DryRun)+outcomeText(out, report)+".\n"), err)
+	text := scanText(scan, report.DryRun) + outcomeText(out, report) + ".\n"
+	if plan.NoRecords && err == nil {
+		text += noRecordsNote(out) + "\n"
+	}
+	return errors.Join(out.print(text), err)
 }
 
 // outcomeText summarizes a run. It omits the message of an unfinished run, which is part of the error.
@@ -113,8 +121,7 @@ func outcomeText(out stream, report pruner.Report) string {
 	}
 }
 
-func (p *pruneFlags) prune(command *cobra.Command, inbox *v1alpha1.MessagingInbox, env runconfig.Env) (pruner.Report, error) {
-	plan := standalone.PlanPruning(command.Context(), inbox, env, p.dryRun)
+func (p *pruneFlags) prune(command *cobra.Command, plan standalone.Pruning, env runconfig.Env) (pruner.Report, error) {
 	for _, warning := range plan.Warnings {
 		printWarning(command.ErrOrStderr(), "%s", warning)
 	}
@@ -132,7 +139,7 @@ func (p *pruneFlags) prune(command *cobra.Command, inbox *v1alpha1.MessagingInbo
 	if p.quiet {
 		return plan.Execute(ctx, env, nil)
 	}
-	progress := runner.NewProgressPrinter(command.ErrOrStderr())
+	progress := runner.NewProgressPrinter(command.ErrOrStderr(), p.dryRun)
 	defer progress.Finish()
 	return plan.Execute(ctx, env, progress.Show)
 }

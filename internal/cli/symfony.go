@@ -65,7 +65,7 @@ also listed on standard error.
 
 With --secret or --namespace, standard error has the kubectl commands that
 create the missing Secrets. Without them, it lists the environment variables
-that inbox check and inbox prune need.
+that inbox prune needs besides DATABASE_URL, if there are any.
 
 The findings of inbox lint also go to standard error, but do not change the exit
 code. Exit code 1 means that there is no manifest to apply.` + symfonyInputHelp,

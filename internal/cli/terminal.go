@@ -37,6 +37,17 @@ func newStream(out io.Writer) stream {
 	return s
 }
 
+// sameFile reports whether two writers lead to the same terminal, pipe or file.
+func sameFile(a, b io.Writer) bool {
+	stat := func(out io.Writer) (info os.FileInfo) {
+		if file, isFile := out.(*os.File); isFile {
+			info, _ = file.Stat() // os.SameFile is false for nil.
+		}
+		return info
+	}
+	return os.SameFile(stat(a), stat(b))
+}
+
 // print writes text that may have colors. Its parts from a server must have passed display.OneLine or clean.
 func (s stream) print(text string) error {
 	if _, err := io.WriteString(s.out, s.wrap(text)); err != nil {

@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 
@@ -16,14 +17,19 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
+	"k8s.io/apimachinery/pkg/util/validation/field"
 	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
 	"sigs.k8s.io/yaml"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/display"
 )
 
 // maxBytes limits the file size. It is well above the API server's object size limit of 1.5 MiB.
 const maxBytes = 8 << 20
+
+// ErrInvalid is wrapped by the error for a MessagingInbox that the CRD rejects.
+var ErrInvalid = errors.New("invalid")
 
 // compiled returns the validator, and builds it on first use: compiling the CRD's rules takes tens of
 // milliseconds, and many commands never need them.
@@ -212,13 +218,23 @@ func toInbox(object *unstructured.Unstructured) (*v1alpha1.MessagingInbox, error
 		return nil, err
 	}
 	if violations := rules.admit(object); len(violations) > 0 {
-		return nil, fmt.Errorf("%s %s: %w", v1alpha1.Kind, object.GetName(), violations.ToAggregate())
+		return nil, fmt.Errorf("%s %s is %w:%s", v1alpha1.Kind, object.GetName(), ErrInvalid, listViolations(violations))
 	}
 	inbox := &v1alpha1.MessagingInbox{}
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, inbox); err != nil {
 		return nil, fmt.Errorf("%s %s: %w", v1alpha1.Kind, object.GetName(), err)
 	}
 	return inbox, nil
+}
+
+// listViolations starts a new line for each distinct violation, in the order of the fields' paths.
+func listViolations(violations field.ErrorList) string {
+	lines := make([]string, 0, len(violations))
+	for _, violation := range violations {
+		lines = append(lines, "\n  - "+display.OneLine(violation.Error()))
+	}
+	slices.Sort(lines)
+	return strings.Join(slices.Compact(lines), "")
 }
 
 // hasTrailingObject reports whether a second object follows the first, as in a JSON stream. kubectl

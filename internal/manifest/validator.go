@@ -4,8 +4,10 @@
 package manifest
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -80,16 +82,16 @@ func (v *validator) admit(object *unstructured.Unstructured) field.ErrorList {
 
 	var errs field.ErrorList
 	for _, path := range v.unknownFields(content) {
-		errs = append(errs, field.Forbidden(field.NewPath(path), "unknown field"))
+		errs = append(errs, field.Forbidden(field.NewPath(path), v.describeUnknown(path)))
 	}
 	errs = append(errs, v.metadata(object)...)
-	errs = append(errs, validation.ValidateCustomResource(nil, content, v.openAPI)...)
-	errs = append(errs, listtype.ValidateListSetsAndMaps(nil, v.structural, content)...)
-	if len(errs) > 0 {
-		return errs // CEL rules need objects that match the schema
+	mismatches := validation.ValidateCustomResource(nil, content, v.openAPI)
+	mismatches = append(mismatches, listtype.ValidateListSetsAndMaps(nil, v.structural, content)...)
+	if len(mismatches) > 0 {
+		return append(errs, mismatches...) // CEL rules need objects that match the schema
 	}
 	violated, _ := v.rules.Validate(context.Background(), nil, v.structural, content, nil, celconfig.RuntimeCELCostBudget)
-	return violated
+	return append(errs, violated...)
 }
 
 // quoteDurations turns each number in a duration field into a string, and returns the changed value.
@@ -126,6 +128,23 @@ func isDuration(s *schema.Structural) bool {
 
 func (v *validator) unknownFields(content map[string]any) []string {
 	return pruning.PruneWithOptions(content, v.structural, true, schema.UnknownFieldPathOptions{TrackUnknownFieldPaths: true})
+}
+
+// describeUnknown lists the fields that are valid in place of an unknown one, whose path has the form
+// spec.transports[0].dsn.
+func (v *validator) describeUnknown(path string) string {
+	parent := v.structural
+	steps := strings.Split(path, ".")
+	for _, step := range steps[:len(steps)-1] {
+		name, _, _ := strings.Cut(step, "[")
+		child := parent.Properties[name]
+		parent = cmp.Or(child.Items, &child)
+	}
+	valid := slices.Sorted(maps.Keys(parent.Properties))
+	if len(valid) == 0 || slices.Contains(valid, steps[len(steps)-1]) { // The dot is part of the field's name.
+		return "unknown field; write a name with dots as nested fields"
+	}
+	return "unknown field; valid fields: " + strings.Join(valid, ", ")
 }
 
 func (v *validator) metadata(object *unstructured.Unstructured) field.ErrorList {

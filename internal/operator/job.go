@@ -43,7 +43,7 @@ func runJob(command *cobra.Command, config runconfig.Config) error {
 		report := runner.NewSchemaReport(verdict, config.Migrate.ApprovedPlan)
 		return errors.Join(runner.Publish(command.OutOrStdout(), "", report), report.Err())
 	}
-	report, err := runner.Prune(ctx, config, env, runner.NewProgressPrinter(command.ErrOrStderr()).Show)
+	report, err := runner.Prune(ctx, config, env, runner.NewProgressPrinter(command.ErrOrStderr(), config.Prune.DryRun).Show)
 	if report.Result != pruner.ResultTimeLimit { // Work left for the next run does not fail a Job.
 		err = runner.PruneError(report, err)
 	}

@@ -26,15 +26,20 @@ type Pruning struct {
 	Run *runconfig.Config
 	// Refusal reports why no record may be deleted. It is nil if deletion is allowed.
 	Refusal *pruner.Report
-	// Warnings name what would otherwise go unnoticed: undeclared transports, failed probes, missing tables,
+	// Warnings name what would otherwise go unnoticed: undeclared transports, missing tables,
 	// and a backlog or leases that postpone deletion.
 	Warnings []string
 	// Locks names the sessions that have locked the table, or is empty.
 	Locks string
+	// NoRecords reports that the table was read before the run, and had no record of any transport.
+	NoRecords bool
 
 	notReady *metav1.Condition // Ready, unless it is True
 	claim    *lease.Claim      // nil if the lease is not to be written
 	leases   leasetable.Table
+
+	probes       Probes
+	probeWarning string // empty unless a probe failed
 }
 
 // reasonLeaseContested is the reason of a run whose manifest seems to share its lease with another.
@@ -49,7 +54,10 @@ func PlanPruning(ctx context.Context, inbox *v1alpha1.MessagingInbox, env runcon
 	}
 	o := gather(ctx, inbox, env, dryRun)
 	decision := evaluate(o)
-	plan := Pruning{Locks: o.Locks}
+	plan := Pruning{Locks: o.Locks, NoRecords: hasNoRecords(o.Facts.Records.Transports), probes: o.Facts.Probes}
+	if conditions := decision.Status.Conditions; meta.IsStatusConditionFalse(conditions, v1alpha1.ConditionTransportsObserved) {
+		plan.probeWarning = meta.FindStatusCondition(conditions, v1alpha1.ConditionTransportsObserved).Message
+	}
 	if decision.MayDelete || decision.MayRenew {
 		plan.Run = new(runconfig.ForPrune(decision))
 		plan.Run.Prune.DryRun = dryRun
@@ -81,15 +89,27 @@ func PlanPruning(ctx context.Context, inbox *v1alpha1.MessagingInbox, env runcon
 	return plan
 }
 
-// transportWarnings returns the warnings about undeclared transports, failed probes and a backlog. It omits
+// hasNoRecords reports whether the sample saw every transport name in the table, and found no record.
+func hasNoRecords(sample *policy.TransportSample) bool {
+	sawAll := sample != nil && sample.All
+	return sawAll && len(sample.Others) == 0 && len(sample.LastRecords) == 0
+}
+
+// ProbeWarning returns the warning about failed probes. It returns "" if no probe failed, or if the run's
+// scan, which may be nil, reports the same cause.
+func (p Pruning) ProbeWarning(scan *pruner.ScanReport) string {
+	if scan != nil && p.probes.ExplainedBy(scan.Problem) {
+		return ""
+	}
+	return p.probeWarning
+}
+
+// transportWarnings returns the warnings about undeclared transports and a backlog. It omits
 // the gaps that the manifest declares, such as inbox: false, which cron would mail every hour.
 func transportWarnings(decision *policy.Decision) (messages []string) {
 	conditions := decision.Status.Conditions
 	if policy.HasUndeclaredRecords(decision.MessagingInbox) {
 		messages = append(messages, meta.FindStatusCondition(conditions, v1alpha1.ConditionCoverageComplete).Message)
-	}
-	if meta.IsStatusConditionFalse(conditions, v1alpha1.ConditionTransportsObserved) {
-		messages = append(messages, meta.FindStatusCondition(conditions, v1alpha1.ConditionTransportsObserved).Message)
 	}
 	for _, w := range decision.Status.Warnings {
 		postponesDeletion := w.Reason == v1alpha1.ReasonBacklog && decision.BacklogPostponesDeletion()

@@ -5,6 +5,7 @@ package standalone
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -39,6 +40,21 @@ type Result struct {
 	Unread []string
 	// LastScans has the time of each lease's last scan; see lease.Set.LastScans.
 	LastScans map[string]time.Time
+	// Probes is empty if no database was reached.
+	Probes Probes
+}
+
+// Probes has one result for each observed transport.
+type Probes []queuestate.Result
+
+// ExplainedBy reports whether message contains the cause of every failed probe.
+func (p Probes) ExplainedBy(message string) bool {
+	for _, result := range p {
+		if result.Failure != nil && !strings.Contains(message, result.Failure.Message) {
+			return false
+		}
+	}
+	return true
 }
 
 // Ready reports whether the Ready condition is True.
@@ -58,7 +74,7 @@ func Manifests(ctx context.Context, inboxes []*v1alpha1.MessagingInbox, env runc
 			o.Facts.Scan = scanQueues(ctx, decision, env)
 			decision = evaluate(o)
 		}
-		result := Result{Decision: decision, Scan: o.Facts.Scan}
+		result := Result{Decision: decision, Scan: o.Facts.Scan, Probes: o.Facts.Probes}
 		if leases := o.Facts.Leases.Current; leases != nil {
 			result.LastScans = leases.LastScans()
 		}

@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 	"time"
 
 	"golang.org/x/term"
 
+	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/pruner"
 )
 
@@ -20,15 +22,16 @@ const (
 // elsewhere it appends lines.
 type ProgressPrinter struct {
 	out      io.Writer
+	dryRun   bool
 	terminal bool
 	last     time.Time
 	dirty    bool // the line on the terminal has to be cleared
 }
 
 // NewProgressPrinter returns a printer that writes to out.
-func NewProgressPrinter(out io.Writer) *ProgressPrinter {
+func NewProgressPrinter(out io.Writer, dryRun bool) *ProgressPrinter {
 	file, isFile := out.(*os.File)
-	p := &ProgressPrinter{out: out, last: time.Now()}
+	p := &ProgressPrinter{out: out, dryRun: dryRun, last: time.Now()}
 	p.terminal = isFile && term.IsTerminal(int(file.Fd())) // #nosec G115 -- descriptors are small
 	return p
 }
@@ -43,7 +46,11 @@ func (p *ProgressPrinter) Show(progress pruner.Progress) {
 		return
 	}
 	p.last = time.Now()
-	line := fmt.Sprintf("%d expired records", progress.RowsDeleted)
+	verb := "Deleted"
+	if p.dryRun {
+		verb = "Would delete"
+	}
+	line := fmt.Sprintf("%s %s so far", verb, recordCount(progress.RowsDeleted))
 	if progress.Waiting != "" {
 		line += "; waiting for " + progress.Waiting
 	}
@@ -53,6 +60,15 @@ func (p *ProgressPrinter) Show(progress pruner.Progress) {
 		return
 	}
 	_, _ = fmt.Fprintln(p.out, line)
+}
+
+// recordCount groups the digits of n, which changes too fast to count them: "580,000 records".
+func recordCount(n int64) string {
+	text := display.Count(n, "record")
+	for i := strings.IndexByte(text, ' ') - 3; i > 0; i -= 3 {
+		text = text[:i] + "," + text[i:]
+	}
+	return text
 }
 
 // Finish clears the line on a terminal.
