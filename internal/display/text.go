@@ -3,6 +3,7 @@ package display
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 	"unicode"
 )
@@ -39,4 +40,25 @@ func Count[N int | int64](n N, noun string) string {
 		return "1 " + noun
 	}
 	return fmt.Sprintf("%d %ss", n, noun)
+}
+
+// GroupedCount is like Count for numbers that can be large, such as "1,833 records".
+func GroupedCount(n int64, noun string) string {
+	if n == 1 {
+		return Count(n, noun)
+	}
+	return Grouped(n) + " " + noun + "s"
+}
+
+// Grouped formats 1234567 as 1,234,567.
+func Grouped(n int64) string {
+	digits := strconv.FormatInt(n, 10)
+	first := 1
+	if n < 0 {
+		first = 2
+	}
+	for i := len(digits) - 3; i >= first; i -= 3 {
+		digits = digits[:i] + "," + digits[i:]
+	}
+	return digits
 }

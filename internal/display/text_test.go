@@ -11,3 +11,13 @@ func TestCount_UsesSingularOnlyForOne(t *testing.T) {
 		}
 	}
 }
+
+func TestGrouped_SeparatesThousands(t *testing.T) {
+	for n, want := range map[int64]string{
+		0: "0", 999: "999", 1000: "1,000", 1234567: "1,234,567", -1: "-1", -1000: "-1,000", -123456: "-123,456",
+	} {
+		if got := Grouped(n); got != want {
+			t.Errorf("Grouped(%d) is %s; want %s", n, got, want)
+		}
+	}
+}

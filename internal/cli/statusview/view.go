@@ -4,7 +4,6 @@ package statusview
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -100,7 +99,7 @@ func Show(inbox *v1alpha1.MessagingInbox, options Options) string {
 	v.retention(status.Retention)
 	v.longPeriod(&inbox.Spec)
 	if t := status.Table; t != nil {
-		v.row("Table:", estimatedRows(t.Rows)+", "+size(t.Bytes)+v.clause("oldest record", t.OldestRecord))
+		v.row("Table:", "about "+display.GroupedCount(t.Rows, "row")+", "+size(t.Bytes)+v.clause("oldest record", t.OldestRecord))
 	}
 	v.renewal(status)
 	if p := status.Pruning; p != nil {
@@ -203,7 +202,7 @@ func (v *view) renewal(status *v1alpha1.MessagingInboxStatus) {
 	v.row("Renewal:", text+v.clause("deadline", r.Deadline))
 	if p := status.Pruning; p != nil && p.LastRun != nil && p.LastRun.Scan != nil {
 		for _, q := range p.LastRun.Scan.Queues {
-			v.row("Queue:", strings.TrimSpace(q.Source+" "+q.Queue)+", "+grouped(q.Messages)+" waiting"+
+			v.row("Queue:", strings.TrimSpace(q.Source+" "+q.Queue)+", "+display.Grouped(q.Messages)+" waiting"+
 				v.clause("oldest", q.OldestMessage))
 		}
 	}
@@ -262,7 +261,7 @@ func Warning(w *v1alpha1.Warning, now time.Time, palette Palette) string {
 
 // runOutcome summarizes a pruning run.
 func runOutcome(run *v1alpha1.PruningRun) string {
-	outcome := records(run.RowsDeleted) + " deleted"
+	outcome := display.GroupedCount(run.RowsDeleted, "record") + " deleted"
 	switch {
 	case run.RenewOnly:
 		outcome = "deletion skipped"
@@ -270,7 +269,7 @@ func runOutcome(run *v1alpha1.PruningRun) string {
 		outcome = "at least " + outcome
 	}
 	if run.Scan != nil {
-		outcome = records(run.Scan.RecordsRenewed) + " renewed, " + outcome
+		outcome = display.GroupedCount(run.Scan.RecordsRenewed, "record") + " renewed, " + outcome
 	}
 	if run.Duration != nil {
 		outcome += " in " + run.Duration.Duration.String()
@@ -315,35 +314,6 @@ func missedReconcile(inbox *v1alpha1.MessagingInbox, now time.Time) (due *metav1
 		due = pruning.NextRun
 	}
 	return due, due != nil && now.Sub(due.Time) > reconcileSlack
-}
-
-// records formats a number of records, such as "1 record" or "1,833 records".
-func records(n int64) string {
-	if n == 1 {
-		return "1 record"
-	}
-	return grouped(n) + " records"
-}
-
-// grouped formats 1234567 as 1,234,567.
-func grouped(n int64) string {
-	digits := strconv.FormatInt(n, 10)
-	first := 1
-	if n < 0 {
-		first = 2
-	}
-	for i := len(digits) - 3; i >= first; i -= 3 {
-		digits = digits[:i] + "," + digits[i:]
-	}
-	return digits
-}
-
-// estimatedRows formats the number of rows in PostgreSQL's statistics.
-func estimatedRows(n int64) string {
-	if n == 1 {
-		return "about 1 row"
-	}
-	return "about " + grouped(n) + " rows"
 }
 
 // size formats bytes in binary units, such as 1.5 KiB.

@@ -178,14 +178,7 @@ func TestRunOutcome_QualifiesCount(t *testing.T) {
 	}
 }
 
-func TestFormat_GroupsDigitsAndScalesBytes(t *testing.T) {
-	for n, want := range map[int64]string{
-		0: "0", 999: "999", 1000: "1,000", 1234567: "1,234,567", -1: "-1", -1000: "-1,000", -123456: "-123,456",
-	} {
-		if got := grouped(n); got != want {
-			t.Errorf("grouped(%d) is %s; want %s", n, got, want)
-		}
-	}
+func TestSize_ScalesBytes(t *testing.T) {
 	for n, want := range map[int64]string{
 		0: "0 B", 1023: "1023 B", 1024: "1.0 KiB", 1536: "1.5 KiB", 300 << 20: "300 MiB", 5 << 40: "5.0 TiB",
 	} {

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strings"
 	"time"
 
 	"golang.org/x/term"
@@ -50,7 +49,7 @@ func (p *ProgressPrinter) Show(progress pruner.Progress) {
 	if p.dryRun {
 		verb = "Would delete"
 	}
-	line := fmt.Sprintf("%s %s so far", verb, recordCount(progress.RowsDeleted))
+	line := fmt.Sprintf("%s %s so far", verb, display.GroupedCount(progress.RowsDeleted, "record"))
 	if progress.Waiting != "" {
 		line += "; waiting for " + progress.Waiting
 	}
@@ -60,15 +59,6 @@ func (p *ProgressPrinter) Show(progress pruner.Progress) {
 		return
 	}
 	_, _ = fmt.Fprintln(p.out, line)
-}
-
-// recordCount groups the digits of n, which changes too fast to count them: "580,000 records".
-func recordCount(n int64) string {
-	text := display.Count(n, "record")
-	for i := strings.IndexByte(text, ' ') - 3; i > 0; i -= 3 {
-		text = text[:i] + "," + text[i:]
-	}
-	return text
 }
 
 // Finish clears the line on a terminal.
