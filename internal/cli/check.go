@@ -274,11 +274,15 @@ func (r *checkReport) conclusion(destination stream) string {
 	case !r.connected():
 		text = "Not inspected: the tables and the queues.\n"
 	}
-	if r.failure() == nil {
-		verdict := destination.Good(qualified(r.Namespace, r.Name) + " passes the check.")
-		text += verdict + " " + display.OneLine(r.condition(v1alpha1.ConditionReady).Message) + "\n"
+	if r.failure() != nil {
+		return text
 	}
-	return text
+	name := qualified(r.Namespace, r.Name)
+	if !r.DatabaseInspected {
+		return text + destination.Good(name+" passes the offline check.") + "\n"
+	}
+	ready := display.OneLine(r.condition(v1alpha1.ConditionReady).Message)
+	return text + destination.Good(name+" passes the check.") + " " + ready + "\n"
 }
 
 func (r *checkReport) connected() bool {

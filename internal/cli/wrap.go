@@ -7,9 +7,9 @@ import (
 	"text/tabwriter"
 )
 
-// margin matches a line's indentation and, in a list with two columns, the first column. Such a list is
+// margin matches a line's indentation and bullet or, in a list with two columns, the first column. Such a list is
 // indented, or has labels that end with a colon. In a wider table, it matches the first three columns.
-var margin = regexp.MustCompile(`^( +(\S+( \S+){0,2}  +)?|[A-Z][a-z]+( [a-z]+)?:  +|(\S+  +){3})?`)
+var margin = regexp.MustCompile(`^( +- | +(\S+( \S+){0,2}  +)?|[A-Z][a-z]+( [a-z]+)?:  +|(\S+  +){3})?`)
 
 // colorCode matches an escape sequence that sets a color.
 var colorCode = regexp.MustCompile(`\x1b\[\d+m`)

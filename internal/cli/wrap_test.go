@@ -44,6 +44,10 @@ func TestWrap_UnalignsWideColumn(t *testing.T) {
 	must.Equal(t, wrap("  --a-long-flag      one two three four", 24), "  --a-long-flag  one two\n        three four")
 }
 
+func TestWrap_IndentsBelowBullet(t *testing.T) {
+	must.Equal(t, wrap("  - one two three four", 18), "  - one two three\n    four")
+}
+
 func TestReports_FitEightyColumns(t *testing.T) {
 	t.Setenv("NO_COLOR", "1")
 	inboxes := must.Get(readManifests([]string{shopSample})).Or(t)

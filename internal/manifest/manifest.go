@@ -218,7 +218,8 @@ func toInbox(object *unstructured.Unstructured) (*v1alpha1.MessagingInbox, error
 		return nil, err
 	}
 	if violations := rules.admit(object); len(violations) > 0 {
-		return nil, fmt.Errorf("%s %s is %w:%s", v1alpha1.Kind, object.GetName(), ErrInvalid, listViolations(violations))
+		subject := strings.TrimSpace(v1alpha1.Kind + " " + object.GetName()) // The name may be missing.
+		return nil, fmt.Errorf("%s is %w:%s", subject, ErrInvalid, listViolations(violations))
 	}
 	inbox := &v1alpha1.MessagingInbox{}
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, inbox); err != nil {
