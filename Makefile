@@ -42,7 +42,7 @@ SOURCE_DATE_EPOCH ?= $(shell git log -1 --format=%ct 2>/dev/null || echo 0)
 release = go -C hack/release run . $(1) -version $(VERSION) -revision $(REVISION) -created $(SOURCE_DATE_EPOCH) -image $(IMG)
 
 # The modules that are linted and tested. The others only pin third-party binaries.
-MODULES = . hack/cluster hack/promtool hack/release test/gitops
+MODULES = . hack/cluster hack/release test/alerts test/gitops
 in_each_module = @set -e; for module in $(MODULES); do (cd $$module && set -x && $(1)); done
 
 # The chart has copies of these files, because packaged charts and Flux do not support symlinks.
@@ -105,7 +105,7 @@ check: fmt-check check-generated lint coverage ## Run the checks and tests that 
 # Nested modules need -count=1, because the test cache ignores files outside a module.
 .PHONY: test-tools
 test-tools: ## Run the unit tests of the nested modules.
-	@for module in $(filter-out . hack/promtool,$(MODULES)); do (set -x; go -C $$module test -count=1 ./...) || exit; done
+	@for module in $(filter-out . test/alerts,$(MODULES)); do (set -x; go -C $$module test -count=1 ./...) || exit; done
 	GOOS=darwin go -C hack/cluster build -o /dev/null ./envtest # "make test" needs it on macOS too
 
 .PHONY: coverage
@@ -183,7 +183,7 @@ test-kubernetes: ## Test other API server versions (KUBERNETES_VERSIONS="1.32"; 
 
 .PHONY: test-alerts
 test-alerts: ## Test the alerts and the dashboard with Prometheus' own promtool and query engine.
-	cd hack/promtool && go test -count=1 -tags integration -timeout 30m ./...
+	cd test/alerts && go test -count=1 -tags integration -timeout 30m ./...
 
 .PHONY: test-node
 test-node: ## Test the local node itself: pods, crashes, and that it leaves the host unchanged.

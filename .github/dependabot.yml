@@ -8,8 +8,8 @@ updates:
   - /hack/cluster
   - /hack/cluster/coredns
   - /hack/cluster/kubernetes
-  - /hack/promtool
   - /hack/release
+  - /test/alerts
   - /test/gitops
   schedule:
     interval: weekly

@@ -96,7 +96,7 @@ func renameResource(t *testing.T, terminal *shell) {
 }
 
 // addPrometheus creates the objects of a Prometheus installation that the monitoring guide uses. No
-// Prometheus runs. hack/promtool tests the monitor and the rules with Prometheus's own code.
+// Prometheus runs. test/alerts tests the monitor and the rules with Prometheus's own code.
 func addPrometheus(t *testing.T, env *environment.Environment) {
 	t.Helper()
 	ctx := t.Context()

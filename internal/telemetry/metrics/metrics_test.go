@@ -61,7 +61,7 @@ func series(t testing.TB, collector *Collector) []string {
 	return slices.DeleteFunc(lines, func(line string) bool { return line == "" || line[0] == '#' })
 }
 
-// hack/promtool tests the alerts and the dashboard against this scrape.
+// test/alerts tests the alerts and the dashboard against this scrape.
 const scrapeFile = "testdata/scrape.txt"
 
 func TestCollect_MatchesGoldenScrape(t *testing.T) {

@@ -1,5 +1,5 @@
 // A separate module keeps Prometheus out of the other tools' dependencies.
-module github.com/messaginginbox/operator/hack/promtool
+module github.com/messaginginbox/operator/test/alerts
 
 go 1.26.7
 

@@ -1,6 +1,6 @@
 //go:build integration
 
-package promtool
+package alerts
 
 import (
 	"encoding/json"
