@@ -225,9 +225,9 @@ soak: ## Run the models and the fuzz tests with random seeds (SOAK_TOPOLOGIES, S
 
 .PHONY: bench
 bench: ## Run the benchmarks of docs/reference/benchmarks.md.
-	go run ./test/deletion -parts gc -records 2000000
-	go run ./test/deletion -parts burst
-	go run ./test/deletion -parts alone,load -rounds 5
+	go run ./test/benchmarks/deletion -parts gc -records 2000000
+	go run ./test/benchmarks/deletion -parts burst
+	go run ./test/benchmarks/deletion -parts alone,load -rounds 5
 	go test -tags integration,extended -run '^$$' -bench Renewal -benchtime 4x ./internal/pruner
 	go test -tags integration,extended -run '^$$' -bench Scan -benchtime 7x ./internal/broker/queuescan
 	$(with_api_server) go test -tags bench -run '^$$' -bench . -benchtime 1x -timeout 60m -v ./test/scale

@@ -1,6 +1,6 @@
 // Command deletion benchmarks pruning on Symfony's inbox table and prints the results as Markdown.
 //
-//	go run ./test/deletion [-parts alone,load,gc,burst] [-records N] [-rounds N]
+//	go run ./test/benchmarks/deletion [-parts alone,load,gc,burst] [-records N] [-rounds N]
 //
 // It starts its own PostgreSQL server (15 or later), and needs Linux and an otherwise idle machine.
 package main
