@@ -230,7 +230,7 @@ bench: ## Run the benchmarks of docs/reference/benchmarks.md.
 	go run ./test/benchmarks/deletion -parts alone,load -rounds 5
 	go test -tags integration,extended -run '^$$' -bench Renewal -benchtime 4x ./internal/pruner
 	go test -tags integration,extended -run '^$$' -bench Scan -benchtime 7x ./internal/broker/queuescan
-	$(with_api_server) go test -tags bench -run '^$$' -bench . -benchtime 1x -timeout 60m -v ./test/scale
+	$(with_api_server) go test -tags bench -run '^$$' -bench . -benchtime 1x -timeout 60m -v ./test/benchmarks/scale
 
 ## Develop
 
