@@ -1,5 +1,5 @@
 // Package symfony provides test fixtures: Symfony's table definitions and serialized Messenger
-// messages. Its tests compare our configuration loader with Symfony's own.
+// messages.
 package symfony
 
 import (

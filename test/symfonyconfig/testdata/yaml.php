@@ -5,7 +5,7 @@
 
 use Symfony\Component\Yaml\Yaml;
 
-require_once __DIR__.'/autoload.php';
+require_once __DIR__.'/../../symfony/testdata/autoload.php';
 error_reporting(E_ALL & ~E_USER_DEPRECATED & ~E_DEPRECATED);
 set_error_handler(static function (int $level, string $message): bool {
     if ($level & (E_USER_DEPRECATED | E_DEPRECATED)) {

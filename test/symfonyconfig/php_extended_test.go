@@ -1,6 +1,6 @@
 //go:build integration && extended
 
-package symfony
+package symfonyconfig
 
 import (
 	"bufio"

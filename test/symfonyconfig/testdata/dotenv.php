@@ -5,7 +5,7 @@
 
 use Symfony\Component\Dotenv\Dotenv;
 
-require_once __DIR__.'/autoload.php';
+require_once __DIR__.'/../../symfony/testdata/autoload.php';
 
 while (($line = fgets(STDIN)) !== false) {
     $question = json_decode($line, true);

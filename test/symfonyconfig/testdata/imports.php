@@ -7,7 +7,7 @@ use Symfony\Component\Config\FileLocator;
 use Symfony\Component\DependencyInjection\ContainerBuilder;
 use Symfony\Component\DependencyInjection\Loader\YamlFileLoader;
 
-require_once __DIR__.'/autoload.php';
+require_once __DIR__.'/../../symfony/testdata/autoload.php';
 error_reporting(E_ALL & ~E_USER_DEPRECATED & ~E_DEPRECATED);
 
 while (($line = fgets(STDIN)) !== false) {

@@ -6,7 +6,7 @@
 use Symfony\Component\DependencyInjection\ContainerBuilder;
 use Symfony\Component\DependencyInjection\EnvVarProcessor;
 
-require_once __DIR__.'/autoload.php';
+require_once __DIR__.'/../../symfony/testdata/autoload.php';
 error_reporting(E_ALL & ~E_USER_DEPRECATED & ~E_DEPRECATED);
 
 require __DIR__.'/flatten.php';

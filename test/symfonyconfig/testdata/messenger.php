@@ -8,7 +8,7 @@ use Symfony\Component\Config\Definition\ArrayNode;
 use Symfony\Component\DependencyInjection\ContainerBuilder;
 use Symfony\Component\Messenger\MessengerBundle;
 
-require_once __DIR__.'/autoload.php';
+require_once __DIR__.'/../../symfony/testdata/autoload.php';
 error_reporting(E_ALL & ~E_USER_DEPRECATED & ~E_DEPRECATED);
 
 /** Before Symfony 8.2, Messenger is part of FrameworkBundle. */

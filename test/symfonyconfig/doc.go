@@ -1,0 +1,2 @@
+// Package symfonyconfig compares our configuration loader with Symfony's own.
+package symfonyconfig
