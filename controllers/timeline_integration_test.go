@@ -1,5 +1,15 @@
 //go:build integration
 
+// The timeline_* files are one simulator. Its core is the type timeline, which plays an application and
+// the real reconciler on a simulated clock. Two suites build on it:
+//
+//   - timeline_year_* (TestYear_*) plays events that happen to one resource, such as a restore or an
+//     outage. To add an event, write a yearEvent.
+//   - timeline_history_* (TestHistory_*) plays what people do, such as a rename or a move to cron, and
+//     compares the result with a fresh installation. To add a step, write an action.
+//
+// docs/development/testing.md lists what each suite checks and omits.
+
 package controllers
 
 import (
