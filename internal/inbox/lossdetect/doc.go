@@ -33,7 +33,7 @@
 // after a manager restart, of records written since the status was last saved (at most an hour). A
 // recreated resource starts without canaries.
 //
-// The check needs Symfony's index on the transport and timestamp, or a btree on the timestamp
-// alone. With only Symfony's index, the oldest record is found per transport, and is unknown if the
-// table has 1000 or more transports.
+// The check needs Symfony's index on the transport and timestamp. Without that index, nothing is
+// checked. The oldest record is found per transport, and is unknown if the table has 1000 or more
+// transports.
 package lossdetect

@@ -59,7 +59,7 @@ type Canary struct {
 
 // CanaryCheck reports which canaries still exist, and lists the next canaries.
 type CanaryCheck struct {
-	// Known is false if nothing was checked, because no index returns records in time order.
+	// Known is false if nothing was checked, because the table lacks Symfony's index.
 	Known bool
 	// Checked are the previous canaries, in time order.
 	Checked []Checked
