@@ -3,7 +3,6 @@
 package controllers
 
 import (
-	"fmt"
 	"net/url"
 	"strings"
 	"testing"
@@ -17,6 +16,7 @@ import (
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/pruner"
+	"github.com/messaginginbox/operator/test/support/backdate"
 	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -71,15 +71,10 @@ func TestLease_TwoClustersShareDatabase(t *testing.T) {
 	// Blue is deleted and stops renewing its lease, which lasts for its 330-hour window plus two
 	// days.
 	must.Succeed(t, kube.Delete(t.Context(), blue.inbox))
-	backdate := func(days int) {
-		pgtest.ExecuteAt(t, target, fmt.Sprintf("UPDATE messenger_inbox SET handled_at = handled_at - %d * interval "+
-			"'1 day' WHERE consumer = '%s' AND message_id LIKE '%s %%'",
-			days, lease.TransportName, uid))
-	}
-	backdate(15)
+	backdate.Lease(t, target, uid, 15*day)
 	green.step(t)
 	green.mustPruneAfter(t, 330*time.Hour)
-	backdate(1)
+	backdate.Lease(t, target, uid, day)
 	green.step(t)
 	green.mustPruneAfter(t, 48*time.Hour)
 	must.Equal(t, configOf(t, &green.jobs(t)[0]).Prune.Lease, green.inbox.Status.Retention.Lease)
@@ -162,7 +157,7 @@ func TestLease_WrittenOnlyOnChange(t *testing.T) {
 	})
 	expect(2, "after the window grew")
 	must.Equal(t, s.readLeases(t).Retention(s.inbox.Status.Retention.Lease), 341*time.Hour)
-	pgtest.ExecuteAt(t, target, "UPDATE messenger_inbox SET handled_at = handled_at - interval '30 days'")
+	backdate.Inbox(t, target, 30*day)
 	expect(2, "after a refresh")
 	must.Equal(t, s.readLeases(t).Retention(s.inbox.Status.Retention.Lease), 341*time.Hour)
 	s.stepUntil(t, func() bool { return s.inbox.Status.Table.Rows == 0 })
@@ -290,10 +285,9 @@ func TestLease_AbandonedIsReleasedWhenAcknowledged(t *testing.T) {
 			"  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]")
 	blue.step(t)
 	green, id := newCluster(t, target, "retention: {period: 48h}"), blue.inbox.Status.Retention.Lease
-	abandon := func(age string) string {
+	abandon := func(age time.Duration) string {
 		t.Helper()
-		pgtest.ExecuteAt(t, target,
-			"UPDATE messenger_inbox SET handled_at = handled_at - interval '"+age+"' WHERE message_id LIKE '"+id+" %'")
+		backdate.Lease(t, target, id, age)
 		green.step(t)
 		green.mustBe(t, v1alpha1.ConditionRecordsProtected, metav1.ConditionFalse, v1alpha1.ReasonAbandonedLease, id)
 		return green.inbox.Status.Warnings[0].ID
@@ -307,13 +301,13 @@ func TestLease_AbandonedIsReleasedWhenAcknowledged(t *testing.T) {
 	}
 
 	// Blue's manager returns before green's acts on the annotation.
-	first := abandon("30 hours")
+	first := abandon(30 * time.Hour)
 	blue.step(t)
 	acknowledge(first)
 	green.mustListOtherLease(t, id, 330*time.Hour)
 
 	// The annotation does not cover the next outage.
-	second := abandon("26 hours")
+	second := abandon(26 * time.Hour)
 	green.step(t)
 	green.mustPruneAfter(t, 330*time.Hour)
 

@@ -16,6 +16,7 @@ import (
 
 	"github.com/messaginginbox/operator/internal/inbox/audit"
 	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/test/support/backdate"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -193,12 +194,6 @@ func TestAuditList_UsesManifest(t *testing.T) {
 	list("", "").must(t, exitFailure, "list is incomplete", "INBOX_QUEUE_FAILED_URL")
 }
 
-// ageInbox moves all records and all times in the leases one day into the past.
-const ageInbox = `UPDATE messenger_inbox SET handled_at = handled_at - interval '1 day', message_id = (
-	SELECT string_agg(CASE WHEN word ~ '=.*Z$' THEN split_part(word, '=', 1) || '=' ||
-		to_char(split_part(word, '=', 2)::timestamp - interval '1 day', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') ELSE word END, ' ' ORDER BY n)
-	FROM unnest(string_to_array(message_id, ' ')) WITH ORDINALITY AS words (word, n))`
-
 func TestAuditList_TrustsRenewalUntilOutageOrRestore(t *testing.T) {
 	t.Parallel()
 	const unknown, notHandled = audit.Unknown, audit.NotHandled
@@ -217,11 +212,7 @@ func TestAuditList_TrustsRenewalUntilOutageOrRestore(t *testing.T) {
 			conn := pgtest.Connect(t, url)
 			file := writeManifest(t, `retention: {applicationPeriod: 365d}, transports: [{name: async, type: doctrine, failureTransport: failed},
 				{name: batch, type: doctrine, failureTransport: failed, batchHandlers: true}, {name: failed, type: doctrine, inbox: false}]`)
-			wait := func(days int) {
-				for range days {
-					pgtest.Execute(t, conn, ageInbox)
-				}
-			}
+			wait := func(days int) { backdate.Inbox(t, url, time.Duration(days)*24*time.Hour) }
 			prune := func() { finish(t, command(url, "prune", "-f", file), nil).must(t, exitDone) }
 			enqueue := func(days int, transport string) {
 				headers, body := symfony.FailedJSON(symfony.UUIDv7(time.Now().AddDate(0, 0, -days)), transport)
@@ -282,7 +273,7 @@ func TestAuditList_IsUnknownForMessageSentWhileInboxWasOff(t *testing.T) {
 					headers, body)).Or(t)
 			}
 			for day := range today + 1 {
-				pgtest.Execute(t, conn, ageInbox)
+				backdate.Inbox(t, url, 24*time.Hour)
 				record("mail")
 				if day == 0 || day >= onAgain {
 					record("orders")

@@ -17,6 +17,7 @@ import (
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/manifest"
+	"github.com/messaginginbox/operator/test/support/backdate"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
@@ -51,7 +52,7 @@ func TestLease_PostponesOthersUntilReleased(t *testing.T) {
 	run("release-lease", "orders").must(t, exitFailure, "not a lease id")
 	run("release-lease", "0123456789").must(t, exitFailure, "has no lease 0123456789")
 	run("release-lease", testLease).must(t, exitFailure, "still being refreshed")
-	pgtest.ExecuteAt(t, url, "UPDATE messenger_inbox SET handled_at = handled_at - interval '26 hours'")
+	backdate.Inbox(t, url, 26*time.Hour)
 	run("prune").must(t, exitDone, "Deleted 0 records")
 	run("release-lease", testLease).must(t, exitDone, "Released")
 	run("prune").must(t, exitDone, "Deleted 10 records")
@@ -74,19 +75,6 @@ func TestLease_OwnLeaseExtendsRetention(t *testing.T) {
 	must.Equal(t, o.report(t).RowsDeleted, 1)
 }
 
-// ageLeases lets time pass for the lease rows, and for the times in their ids.
-func ageLeases(t *testing.T, url string, age time.Duration) {
-	t.Helper()
-	conn := pgtest.Connect(t, url)
-	for _, id := range pgtest.Values[string](t, conn, "SELECT message_id FROM messenger_inbox WHERE consumer = $1", lease.TransportName) {
-		aged := regexp.MustCompile(`[\d-]{10}T[\d:]{8}Z`).ReplaceAllStringFunc(id, func(text string) string {
-			return must.Get(time.Parse(time.RFC3339, text)).Or(t).Add(-age).Format(time.RFC3339)
-		})
-		must.Get(conn.Exec(t.Context(),
-			"UPDATE messenger_inbox SET message_id = $2, handled_at = handled_at - $3::interval WHERE message_id = $1", id, aged, age)).Or(t)
-	}
-}
-
 func TestPrune_PublishesClaimAndKeepsPreviousRetention(t *testing.T) {
 	t.Parallel()
 	const long = "discardsFailedMessages: true, retention: {applicationPeriod: 400h}, " +
@@ -104,7 +92,7 @@ func TestPrune_PublishesClaimAndKeepsPreviousRetention(t *testing.T) {
 		wait    time.Duration
 		deleted int64
 	}{{0, 0}, {329 * time.Hour, 0}, {2 * time.Hour, 0}, {0, 10}} { // A run is planned before it lowers the claim.
-		ageLeases(t, url, step.wait)
+		backdate.Leases(t, url, step.wait)
 		must.Equal(t, pruneWith(t, url, short).must(t, exitDone).report(t).RowsDeleted, step.deleted, step.wait)
 	}
 }
@@ -127,7 +115,7 @@ func TestPrune_ReportsMissedDeadlineDespiteNewTransport(t *testing.T) {
 	t.Parallel()
 	url, spec := newApplication(t), withFailureQueue(inInboxDatabase)
 	pruneWith(t, url, spec).must(t, exitDone)
-	ageLeases(t, url, 8*24*time.Hour)
+	backdate.Leases(t, url, 8*24*time.Hour)
 	spec = strings.Replace(spec, "transports: [", "transports: [{name: mails, type: doctrine, failureTransport: failed}, ", 1)
 	pruneWith(t, url, spec).must(t, exitFailure, "renewal was due at")
 	mustHaveRecords(t, url, 1000, 1)
@@ -170,9 +158,9 @@ func TestPrune_NamesCommandThatReleasesLeaseOfTrial(t *testing.T) {
 			run("prune", "-f", renamed(t, writeManifest(t, test.trial))).must(t, test.trialExit)
 			must.Equal(t, strings.Contains(run("prune", "--quiet", "-f", file).stderr, "release-lease"), false, "at once")
 
-			ageLeases(t, url, 13*time.Hour)
+			backdate.Leases(t, url, 13*time.Hour)
 			run("prune", "-f", file).must(t, test.heldExit)
-			ageLeases(t, url, 13*time.Hour)
+			backdate.Leases(t, url, 13*time.Hour)
 			mail := run("prune", "--quiet", "-f", file).must(t, test.heldExit, "AbandonedLease", "is gone and none of its messages")
 			mustHaveRecords(t, url, 1000, 1)
 			release := leaseCommand(t, mail.stderr)
@@ -195,7 +183,7 @@ func TestReleaseLease_KeepsOwnLeaseAfterPause(t *testing.T) {
 	t.Parallel()
 	url, file := newApplication(t), writeManifest(t, withFailureQueue(inInboxDatabase))
 	finish(t, command(url, "prune", "-f", file), nil).must(t, exitDone)
-	ageLeases(t, url, 30*time.Hour)
+	backdate.Leases(t, url, 30*time.Hour)
 	rows := leaseRows(t, url)
 	finish(t, command(url, "release-lease", rows[0][:10], "-f", file), nil).must(t, exitFailure, "is unchanged", "this manifest's own")
 	must.EqualList(t, leaseRows(t, url), rows)
@@ -226,7 +214,7 @@ func TestReleaseLease_RemovesUnparsableRowsAfterRollback(t *testing.T) {
 	must.EqualList(t, release, []string{"release-lease", id, "-f", file})
 	run(release...).must(t, exitFailure, "keeps 1 unparsable row")
 
-	ageLeases(t, url, 26*time.Hour)
+	backdate.Leases(t, url, 26*time.Hour)
 	readable := slices.DeleteFunc(leaseRows(t, url), func(row string) bool { return strings.Contains(row, "future") })
 	pgtest.ExecuteAt(t, url, "CREATE RULE keep AS ON DELETE TO messenger_inbox DO INSTEAD NOTHING")
 	run(release...).must(t, exitFailure, "discards the DELETE")
@@ -254,7 +242,7 @@ func TestReleaseLease_CorrectsTypoInFirstRun(t *testing.T) {
 	run("prune", "-f", file).must(t, exitDone, "Deletion is on hold")
 	mustHaveRecords(t, url, 1000, 1)
 	for range 3 { // The hold lasts almost 40 hours, plus the longest pause between two runs.
-		ageLeases(t, url, 22*time.Hour)
+		backdate.Leases(t, url, 22*time.Hour)
 		run("prune", "-f", file).must(t, exitDone)
 	}
 	mustHaveRecords(t, url, 1, 1)

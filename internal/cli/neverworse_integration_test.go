@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"testing"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/test/support/backdate"
 	"github.com/messaginginbox/operator/test/support/consumer"
 	"github.com/messaginginbox/operator/test/support/manifests"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -361,21 +361,12 @@ func (s *shop) passDay() {
 	s.handleNewOrder()
 }
 
-var leaseTime = regexp.MustCompile(`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ`)
-
 // backdateByOneDay moves every time in the database back by a day, including those in the ids of lease rows.
 func backdateByOneDay(t *testing.T, conn *pgx.Conn) {
 	t.Helper()
-	pgtest.Execute(t, conn, "UPDATE messenger_inbox SET handled_at = handled_at - interval '1 day'")
+	backdate.Inbox(t, conn.Config().ConnString(), 24*time.Hour)
 	for _, table := range pgtest.Values[string](t, conn, "SELECT tablename FROM pg_tables WHERE tablename LIKE '%\\_messages'") {
 		pgtest.Execute(t, conn,
 			"UPDATE "+table+" SET created_at = created_at - interval '1 day', available_at = available_at - interval '1 day'")
-	}
-	const ofLease = " WHERE consumer = '" + lease.TransportName + "'"
-	for _, id := range pgtest.Values[string](t, conn, "SELECT message_id FROM messenger_inbox"+ofLease) {
-		earlier := leaseTime.ReplaceAllStringFunc(id, func(text string) string {
-			return must.Get(time.Parse(time.RFC3339, text)).Or(t).AddDate(0, 0, -1).Format(time.RFC3339)
-		})
-		must.Get(conn.Exec(t.Context(), "UPDATE messenger_inbox SET message_id = $2"+ofLease+" AND message_id = $1", id, earlier)).Or(t)
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/internal/standalone"
+	"github.com/messaginginbox/operator/test/support/backdate"
 	"github.com/messaginginbox/operator/test/support/manifests"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -250,7 +251,7 @@ func TestPrune_ReportsRemovedTransportWhileItsMessageWaits(t *testing.T) {
 	file := writeManifest(t, withFailureQueue("type: doctrine")+"retention: {applicationPeriod: 365d}")
 	pruneDaily := func(days int) (lastOutput string) {
 		for range days {
-			pgtest.ExecuteAt(t, url, ageInbox)
+			backdate.Inbox(t, url, 24*time.Hour)
 			lastOutput = finish(t, command(url, "prune", "--quiet", "-f", file), nil).must(t, exitDone).stderr
 		}
 		return lastOutput

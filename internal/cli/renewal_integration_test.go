@@ -24,6 +24,7 @@ import (
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/internal/run/runner"
 	"github.com/messaginginbox/operator/internal/standalone"
+	"github.com/messaginginbox/operator/test/support/backdate"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -246,7 +247,7 @@ func TestPrune_FailsOnceAfterPauseThatAnotherWriterCovered(t *testing.T) {
 	url, spec := newApplication(t), withFailureQueue(inInboxDatabase)
 	pruneWith(t, url, spec).must(t, exitDone)
 	for range 2 {
-		ageLeases(t, url, 4*24*time.Hour)
+		backdate.Leases(t, url, 4*24*time.Hour)
 		finish(t, command(url, pruneArgs(t, spec, "--lease", testLease)...), nil).must(t, exitDone)
 	}
 	pruneWith(t, url, spec).must(t, exitFailure, "only if another writer scanned the same queues throughout", "audit --list")
@@ -465,7 +466,7 @@ func TestCheck_ReportsOverdueRenewalOnlyWithLease(t *testing.T) {
 	run("prune", "--lease", testLease).must(t, exitDone)
 	run("check", "--lease", testLease).must(t, exitDone, "RecordsRenewed     True")
 
-	ageLeases(t, url, 8*24*time.Hour)
+	backdate.Leases(t, url, 8*24*time.Hour)
 	o := run("check").must(t, exitDone, "RecordsRenewed     Unknown",
 		"(this manifest) last scanned its queues at 2", "Lease "+testLease+" last scanned its queues at 2")
 	must.Equal(t, strings.Contains(o.stdout, v1alpha1.ReasonRenewalOverdue), false, o.stdout)

@@ -9,6 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/messaginginbox/operator/internal/inbox/audit"
+	"github.com/messaginginbox/operator/test/support/backdate"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -138,7 +139,7 @@ func TestPrune_TreatsOtherRedisDatabaseAsOtherQueue(t *testing.T) {
 	for range 5 {
 		pgtest.ExecuteAt(t, url, "INSERT INTO messenger_inbox VALUES ('orders', gen_random_uuid(), now() - interval '1 hour')")
 		run("", "prune")
-		ageLeases(t, url, 2*24*time.Hour)
+		backdate.Leases(t, url, 2*24*time.Hour)
 		pgtest.ExecuteAt(t, url, "UPDATE messenger_inbox SET handled_at = handled_at - interval '2 days' WHERE consumer = 'orders'")
 	}
 	must.Equal(t, run("?dbindex=0", "prune").report(t).Scan.QueuesChanged, false, "with database 0 stated")

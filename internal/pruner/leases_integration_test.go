@@ -15,6 +15,7 @@ import (
 
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/test/support/backdate"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -31,12 +32,6 @@ func (i *inbox) publish(id string, retention time.Duration, transports ...string
 	i.t.Helper()
 	claim := lease.Claim{ID: id, Transports: transports, Retention: retention}
 	must.Succeed(i.t, i.leases().Publish(i.t.Context(), i.conn, claim))
-}
-
-func (i *inbox) backdateLeases(days int) {
-	i.t.Helper()
-	i.exec("UPDATE messenger_inbox SET handled_at = handled_at - $1::int * interval '1 day' WHERE consumer = $2",
-		days, lease.TransportName)
 }
 
 func TestPrune_HonorsOtherLeasesUntilTheyExpire(t *testing.T) {
@@ -63,7 +58,7 @@ func TestPrune_HonorsOtherLeasesUntilTheyExpire(t *testing.T) {
 	unshared.Transports = []string{"reports"}
 	i.expect(i.prune(unshared), ResultDone, ReasonCompleted, 0)
 
-	i.backdateLeases(15) // longer than the retention plus the grace period
+	backdate.Leases(t, i.url, 15*24*time.Hour) // longer than the retention plus the grace period
 	i.expect(i.prune(leased), ResultDone, ReasonCompleted, expired+2)
 	if left := i.number("SELECT count(*) FROM messenger_inbox WHERE consumer = $1", lease.TransportName); left != 0 {
 		t.Errorf("%d expired leases are left", left)
@@ -74,9 +69,9 @@ func TestPrune_DoesNotTreatLeasesAsRecords(t *testing.T) {
 	t.Parallel()
 	i := newInbox(t)
 	i.publish(green, 100*time.Hour, "orders")
-	i.backdateLeases(8) // green has expired
+	backdate.Leases(t, i.url, 8*24*time.Hour) // green has expired
 	i.publish(blue, week, "orders", "mail")
-	i.backdateLeases(8) // blue is valid for another day
+	backdate.Leases(t, i.url, 8*24*time.Hour) // blue is valid for another day
 	o := i.options()
 	o.Lease = blue
 	report := i.prune(o)
@@ -154,7 +149,7 @@ func TestPrune_StopsWhenExpiredLeaseIsRefreshed(t *testing.T) {
 	i := newInbox(t)
 	i.fill(2000, week+time.Hour)
 	i.publish(green, 300*time.Hour, "orders")
-	i.backdateLeases(15)
+	backdate.Leases(t, i.url, 15*24*time.Hour)
 	o := i.options()
 	o.BatchSize = 100
 	report, remaining := i.pruneWhile(o, func() { i.publish(green, 300*time.Hour, "orders") })

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/messaginginbox/operator/test/support/backdate"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -65,7 +66,7 @@ func TestCronGuide_DeletesEarlyOnlyAfterLastStep(t *testing.T) {
 	r.prepare(t)
 	r.deploy(t)
 	r.follow(t, "1. Set the database URL", "2. Run it once", "3. Schedule and monitor it")
-	ageLeases(t, r.database, time.Hour) // ends the hold
+	backdate.Leases(t, r.database, time.Hour) // ends the hold
 	prune := func() { must.Equal(t, r.runFromCron(t, r.crontab[0], 0), "", "output of a healthy run") }
 
 	must.EqualList(t, survivorsOf(t, r.database, prune, "finished", "waiting"), []string{"finished", "waiting"})

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/test/support/backdate"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
@@ -95,10 +96,10 @@ func TestMoveGuide_RenamesManifestWithoutRelease(t *testing.T) {
 	rename, _ := moveCommands(t)
 	i.follow(t, rename)
 
-	ageLeases(t, i.url, 24*time.Hour)
+	backdate.Leases(t, i.url, 24*time.Hour)
 	i.prune(t)
 	must.Equal(t, i.records(t), 1000, "records while the old lease counts")
-	ageLeases(t, i.url, 2*time.Hour)
+	backdate.Leases(t, i.url, 2*time.Hour)
 	i.prune(t)
 	must.Equal(t, i.records(t), 1, "records after 26 hours")
 }
@@ -120,7 +121,7 @@ func TestMoveGuide_CleansUpAfterTrial(t *testing.T) {
 	i.use(t, manifest, "orders")
 	for range 2 { // Cron runs the real manifest while the trial's lease ages.
 		i.terminal.run(t, refused)
-		ageLeases(t, i.url, 13*time.Hour)
+		backdate.Leases(t, i.url, 13*time.Hour)
 	}
 
 	_, trial := moveCommands(t)
@@ -136,7 +137,7 @@ func TestContract_ShorterPeriodWins(t *testing.T) {
 	pgtest.ExecuteAt(t, i.url, `INSERT INTO messenger_inbox VALUES ('async', 'unseen', now() - interval '29 days')`)
 	pruneAfterHold := func() {
 		i.prune(t)
-		ageLeases(t, i.url, time.Hour)
+		backdate.Leases(t, i.url, time.Hour)
 		i.prune(t)
 	}
 

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/messaginginbox/operator/test/support/backdate"
 	"github.com/messaginginbox/operator/test/support/environment"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -49,7 +50,7 @@ func TestSetup_RenewsAndExposesMetrics(t *testing.T) {
 		case smallTableStep:
 			requireRenewal(t, terminal, url)
 			terminal.run(t, command{text: "inbox audit"})
-			ageLeases(t, url, 5*time.Minute) // ends the hold
+			backdate.Leases(t, url, 5*time.Minute) // ends the hold
 			must.EqualList(t, survivorsOf(t, url, prune, "finished", "order-1"), []string{"finished", "order-1"})
 			shortenPeriod(t, application)
 		}

@@ -3,11 +3,9 @@
 package docs
 
 import (
-	"regexp"
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/test/support/consumer"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -31,19 +29,4 @@ func survivorsOf(t *testing.T, databaseURL string, prune func(), ids ...string) 
 		ON CONFLICT (consumer, message_id) DO UPDATE SET handled_at = excluded.handled_at`, ids)).Or(t)
 	prune()
 	return pgtest.Values[string](t, conn, "SELECT message_id FROM messenger_inbox WHERE message_id = ANY($1) ORDER BY 1", ids)
-}
-
-var leaseTime = regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:]{8}Z`)
-
-// ageLeases moves every time in the lease rows into the past.
-func ageLeases(t *testing.T, databaseURL string, age time.Duration) {
-	t.Helper()
-	conn := pgtest.Connect(t, databaseURL)
-	for _, id := range pgtest.Values[string](t, conn, "SELECT message_id FROM messenger_inbox WHERE consumer = $1", lease.TransportName) {
-		aged := leaseTime.ReplaceAllStringFunc(id, func(text string) string {
-			return must.Get(time.Parse(time.RFC3339, text)).Or(t).Add(-age).Format(time.RFC3339)
-		})
-		must.Get(conn.Exec(t.Context(),
-			"UPDATE messenger_inbox SET message_id = $2, handled_at = handled_at - $3::interval WHERE message_id = $1", id, aged, age)).Or(t)
-	}
 }
