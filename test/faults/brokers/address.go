@@ -37,7 +37,7 @@ type Address struct {
 	MaxRetries int
 }
 
-// Open connects to one queue.
+// Open connects to one queue. On error, the broker is nil.
 func (a Address) Open(ctx context.Context, queue string) (consumer.Broker, error) {
 	switch a.Kind {
 	case RabbitMQ:

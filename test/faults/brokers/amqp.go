@@ -36,7 +36,7 @@ type AMQP struct {
 
 // OpenAMQP connects and declares the exchange and queue. delays lists every retry delay in use, so
 // that Waiting can count the messages in the delay queues.
-func OpenAMQP(url, queue string, heartbeat time.Duration, delays []time.Duration) (*AMQP, error) {
+func OpenAMQP(url, queue string, heartbeat time.Duration, delays []time.Duration) (consumer.Broker, error) {
 	connection, err := amqp.DialConfig(url, amqp.Config{Heartbeat: heartbeat, Locale: "en_US"})
 	if err != nil {
 		return nil, fmt.Errorf("connect to RabbitMQ: %w", err)

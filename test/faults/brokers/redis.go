@@ -43,7 +43,9 @@ type Redis struct {
 // OpenRedis connects and creates the consumer group. The consumer immediately receives pending
 // entries under its own name. It claims other consumers' entries after redeliverTimeout, at most
 // one per claimInterval.
-func OpenRedis(ctx context.Context, url, stream, name string, redeliverTimeout, claimInterval time.Duration) (*Redis, error) {
+func OpenRedis(
+	ctx context.Context, url, stream, name string, redeliverTimeout, claimInterval time.Duration,
+) (consumer.Broker, error) {
 	options, err := redis.ParseURL(url)
 	if err != nil {
 		return nil, fmt.Errorf("parse the Redis URL: %w", err)
