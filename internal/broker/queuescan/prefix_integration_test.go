@@ -54,6 +54,7 @@ func TestScan_ReadsReferenceRows(t *testing.T) {
 		}))
 		for i, row := range rows {
 			m := wantMessage(row)
+			m.Transport = "failed"
 			if m.Row = fmt.Sprint(i + 1); !details {
 				m.ID, m.Class, m.FailedIn, m.FailedElsewhere = "", "", "", false
 			}
