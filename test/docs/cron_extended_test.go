@@ -70,7 +70,7 @@ func TestCronGuide_DeletesEarlyOnlyAfterLastStep(t *testing.T) {
 	prune := func() { must.Equal(t, r.runFromCron(t, r.crontab[0], 0), "", "output of a healthy run") }
 
 	must.EqualList(t, survivorsOf(t, r.database, prune, "finished", "waiting"), []string{"finished", "waiting"})
-	blocks := r.on(prepareGuide).blocks(t, smallTableStep)
+	blocks := r.onPrepareGuide().blocks(t, smallTableStep)
 	edit, check := blocks[0], blocks[1] // The third block is for Kubernetes.
 	r.do(t, edit)
 	r.do(t, check)
@@ -82,7 +82,7 @@ func TestCronGuide_RunsWithCompose(t *testing.T) {
 	r := newCronReader(t)
 	r.installDocker(t, "DATABASE_URL='"+r.symfonyURL()+"'")
 	r.follow(t, "Build the CLI's image")
-	r.on(prepareGuide).follow(t, "2. Enable Symfony's inbox")
+	r.onPrepareGuide().follow(t, "2. Enable Symfony's inbox")
 	r.follow(t, "Prepare the application")
 	must.Equal(t, r.dockerfile, "COPY --from="+cliImage(t)+" "+entrypoint(t)+" /usr/bin/inbox")
 	r.deploy(t)
@@ -110,7 +110,7 @@ func TestCronGuide_RenewsForRedis(t *testing.T) {
 	r := newCronReader(t, "localhost:6379", server.Address())
 	pgtest.ExecuteAt(t, r.database, symfony.InboxTable, symfony.InboxIndex, recordOfFailedMessage)
 
-	r.on(prepareGuide).follow(t, "1. Install the CLI")
+	r.onPrepareGuide().follow(t, "1. Install the CLI")
 	r.followQueuesGuide(t, "Redis from cron")
 	r.requireRenewedRecord(t)
 	must.Equal(t, r.hold(t).Round(24*time.Hour), 48*time.Hour, "first hold")
@@ -140,7 +140,7 @@ func TestCronGuide_RenewsForAnotherDatabase(t *testing.T) {
 	pgtest.ExecuteAt(t, r.server.URLFor("app", appPassword, "queues"), symfony.MessagesTable, failedMessage)
 	pgtest.ExecuteAt(t, r.database, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable, recordOfFailedMessage)
 
-	r.on(prepareGuide).follow(t, "1. Install the CLI")
+	r.onPrepareGuide().follow(t, "1. Install the CLI")
 	r.followQueuesGuide(t, "Another database from cron")
 	r.follow(t, "3. Schedule and monitor it")
 	must.Equal(t, r.runFromCron(t, r.crontab[0], 0), "", "output of a healthy run")
@@ -156,7 +156,7 @@ func TestCronGuide_WarnsOfUnreachableRabbitMQ(t *testing.T) {
   spec: {retention: {applicationPeriod: 7d},
     discardsFailedMessages: true, transports: [{name: async, type: amqp, observe: {queue: messages}}]}}`)
 
-	r.on(prepareGuide).follow(t, "1. Install the CLI")
+	r.onPrepareGuide().follow(t, "1. Install the CLI")
 	r.followQueuesGuide(t, "RabbitMQ from cron")
 	r.follow(t, "3. Schedule and monitor it")
 	must.Contain(t, r.runFromCron(t, r.crontab[0], 0), "Warning: Cannot probe transport async", "127.0.0.1:1")
@@ -209,7 +209,7 @@ func (r cronReader) symfonyURL() string {
 // prepare follows "Prepare your application" up to the deployment.
 func (r cronReader) prepare(t *testing.T) {
 	t.Helper()
-	guide := r.on(prepareGuide)
+	guide := r.onPrepareGuide()
 	guide.follow(t, "1. Install the CLI", "2. Enable Symfony's inbox")
 	importForCron := guide.blocks(t, importStep)[1]
 	guide.do(t, importForCron)
@@ -219,7 +219,7 @@ func (r cronReader) prepare(t *testing.T) {
 // deploy creates the tables of an application in which one message failed before the inbox existed.
 func (r cronReader) deploy(t *testing.T) {
 	t.Helper()
-	r.on(prepareGuide).follow(t, "5. Create the table and deploy")
+	r.onPrepareGuide().follow(t, "5. Create the table and deploy")
 	// The installed Symfony predates the inbox, so these statements stand for its migration.
 	pgtest.ExecuteAt(t, r.database, symfony.InboxTable, symfony.InboxIndex)
 	pgtest.ExecuteAt(t, r.database, symfony.MessagesTable, failedMessage)

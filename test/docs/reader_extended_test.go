@@ -29,10 +29,10 @@ func newReader(t *testing.T, page, database string, replacements ...string) *rea
 	return r
 }
 
-// on returns a reader of another page on the same machine. Its crontab and Dockerfile are copies.
-func (r *reader) on(page string) *reader {
+// onPrepareGuide returns a reader of that page on the same machine. Its crontab and Dockerfile are copies.
+func (r *reader) onPrepareGuide() *reader {
 	other := *r
-	other.page = page
+	other.page = prepareGuide
 	return &other
 }
 
