@@ -7,6 +7,7 @@ package e2e
 import (
 	"context"
 	"fmt"
+	"net/url"
 	"os"
 	"strings"
 	"sync/atomic"
@@ -74,10 +75,16 @@ func newTeam(t *testing.T) team {
 	return app
 }
 
-// viaService returns a database URL as a pod in a team's namespace would write it.
-func viaService(t *testing.T, url string) string {
+// viaService returns a database URL as a pod in a team's namespace would write it. It raises the
+// connection timeout, because a login can take over five seconds while the parallel tests load the host.
+func viaService(t *testing.T, databaseURL string) string {
 	t.Helper()
-	return must.Get(environment.ViaService(url)).Or(t)
+	serviceURL := must.Get(environment.ViaService(databaseURL)).Or(t)
+	parsed := must.Get(url.Parse(serviceURL)).Or(t)
+	query := parsed.Query()
+	query.Set("connect_timeout", "30")
+	parsed.RawQuery = query.Encode()
+	return parsed.String()
 }
 
 func (app team) putSecret(t *testing.T, name, value string) {
