@@ -43,7 +43,7 @@ linters:
             - "**/internal/schedule/*.go"
             - "**/internal/display/*.go"
             - "**/internal/errclass/*.go"
-            - "**/internal/broker/queuestate/*.go"
+            - "**/internal/broker/dsn/*.go"
             - "**/internal/inbox/lease/*.go"
             - "**/internal/inbox/lossdetect/*.go"
             - "!$test"
@@ -56,7 +56,7 @@ linters:
             - github.com/messaginginbox/operator/internal/schedule$
             - github.com/messaginginbox/operator/internal/display$
             - github.com/messaginginbox/operator/internal/errclass$
-            - github.com/messaginginbox/operator/internal/broker/queuestate$
+            - github.com/messaginginbox/operator/internal/broker/dsn$
             - github.com/messaginginbox/operator/internal/inbox/lease$
             - github.com/messaginginbox/operator/internal/inbox/lossdetect$
           deny:

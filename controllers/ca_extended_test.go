@@ -26,7 +26,7 @@ func TestObserve_SentinelPasswordFromSecret(t *testing.T) {
 		putSecretValues(t, namespace, "redis", map[string]string{"url": url, "sentinel-password": password})
 	}
 	putPassword("hunter2")
-	inbox := newInbox(t, namespace, `transports: [{name: orders, type: redis, observe: {secretRef: {name: redis}}}]`)
+	inbox := newInbox(t, namespace, `transports: [{name: orders, type: redis, queue: {secretRef: {name: redis}}}]`)
 	apply(t, inbox)
 	awaitProbeFailure(t, inbox, "orders (AuthenticationFailed)", sentinel.Address(), "sentinel-password")
 
@@ -42,7 +42,7 @@ const externalFailureSpec = `
   database: {secretRef: {name: database}%s}
   retention: {period: 1000h, applicationPeriod: 1000h}
   transports:
-  - {name: failed, type: doctrine, inbox: false, redelivery: {maxAge: 336h}, observe: {secretRef: {name: failed}}}
+  - {name: failed, type: doctrine, inbox: false, redelivery: {maxAge: 336h}, queue: {secretRef: {name: failed}}}
   - {name: orders, type: amqp, failureTransport: failed}`
 
 func withoutOptions(rawURL string) string {
@@ -78,7 +78,7 @@ func TestObserve_FailureTransportWithPrivateCA(t *testing.T) {
 			if test.ca == "" {
 				awaitProbeFailure(t, inbox, "failed (TLSFailed)", "an untrusted CA", "caSecretRef")
 				change(t, inbox, func(spec *v1alpha1.MessagingInboxSpec) {
-					spec.Transports[0].Observe.CASecretRef = &v1alpha1.SecretKeyReference{Name: "authority", Key: "failed"}
+					spec.Transports[0].Queue.CASecretRef = &v1alpha1.SecretKeyReference{Name: "authority", Key: "failed"}
 				})
 			}
 			mustReportPending(t, inbox, awaitObserved(t, inbox).Name, 1)

@@ -35,12 +35,12 @@ func TestObserve_RedisWithPrivateCA(t *testing.T) {
 	namespace := newManagedNamespace(t)
 	putSecretValues(t, namespace, "database", map[string]string{"url": pgtest.Shared(t).NewDatabase(t)})
 	putSecretValues(t, namespace, "redis", map[string]string{"url": broker.URL() + "/orders/workers"})
-	inbox := newInbox(t, namespace, `transports: [{name: orders, type: redis, observe: {secretRef: {name: redis}}}]`)
+	inbox := newInbox(t, namespace, `transports: [{name: orders, type: redis, queue: {secretRef: {name: redis}}}]`)
 	apply(t, inbox)
-	awaitProbeFailure(t, inbox, "orders (TLSFailed)", broker.Address(), "an untrusted CA", "observe.caSecretRef")
+	awaitProbeFailure(t, inbox, "orders (TLSFailed)", broker.Address(), "an untrusted CA", "queue.caSecretRef")
 
 	change(t, inbox, func(spec *v1alpha1.MessagingInboxSpec) {
-		spec.Transports[0].Observe.CASecretRef = &v1alpha1.SecretKeyReference{Name: "redis-ca"}
+		spec.Transports[0].Queue.CASecretRef = &v1alpha1.SecretKeyReference{Name: "redis-ca"}
 	})
 	awaitProbeFailure(t, inbox, "orders (SecretNotFound)", "redis-ca")
 	putCA := func(value string) { putSecretValues(t, namespace, "redis-ca", map[string]string{"ca.crt": value}) }

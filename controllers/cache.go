@@ -98,12 +98,6 @@ func keepIndexed(inbox *v1alpha1.MessagingInbox) {
 		v1alpha1.RequestAnnotation:     policy.RequestID(inbox),
 		v1alpha1.AcknowledgeAnnotation: fmt.Sprintf("%.100s", inbox.Annotations[v1alpha1.AcknowledgeAnnotation]),
 	}
-	var observed []v1alpha1.Transport
-	for i := range inbox.Spec.Transports {
-		if t := &inbox.Spec.Transports[i]; t.Observe != nil {
-			observed = append(observed, v1alpha1.Transport{Name: t.Name, Type: t.Type, Observe: t.Observe})
-		}
-	}
-	inbox.Spec = v1alpha1.MessagingInboxSpec{Database: inbox.Spec.Database, Transports: observed}
+	inbox.Spec = v1alpha1.MessagingInboxSpec{Database: inbox.Spec.Database}
 	inbox.Status = v1alpha1.MessagingInboxStatus{}
 }

@@ -34,7 +34,7 @@ func TestCache_KeepsIndexedFields(t *testing.T) {
 	inbox.Spec.Database.SecretRef.Name = "database"
 	inbox.Spec.Transports = []v1alpha1.Transport{
 		{Name: "mails"},
-		{Name: "orders", Observe: &v1alpha1.ObserveSpec{SecretRef: &v1alpha1.SecretKeyReference{Name: "broker"}}},
+		{Name: "orders", Queue: &v1alpha1.QueueSpec{SecretRef: &v1alpha1.SecretKeyReference{Name: "broker"}}},
 	}
 	inbox.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionReady}}
 	secrets := secretsOf(inbox)

@@ -42,7 +42,7 @@ func TestClientCertificate_LoadsFromSecret(t *testing.T) {
 	})
 	inbox := newInbox(t, namespace, `database: {secretRef: {name: database}, caSecretRef: {name: database, `+
 		`key: ca.crt}, clientCertificateSecretRef: {name: client}}
-  transports: [{name: orders, type: redis, observe: {secretRef: {name: redis}, caSecretRef: {name: redis, `+
+  transports: [{name: orders, type: redis, queue: {secretRef: {name: redis}, caSecretRef: {name: redis, `+
 		`key: ca.crt}, clientCertificateSecretRef: {name: client}}}]`)
 	apply(t, inbox)
 	unreachable := func(reason string, wantText ...string) {

@@ -8,7 +8,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/telemetry/metrics"
@@ -31,7 +30,7 @@ func snapshotOf(d *policy.Decision, now time.Time) *metrics.Snapshot {
 		Table:      tableSnapshot(status.Table, d.History),
 		Renewal:    renewalSnapshot(inbox, d.Renewal.Policy.Interval),
 		Conditions: map[string]float64{},
-		Transports: transportSnapshots(inbox, d.Observations, now),
+		Transports: transportSnapshots(inbox, now),
 	}
 	// The condition also exists if the lease could never be read. It is never True without a last scan.
 	renewed := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionRecordsRenewed)
@@ -109,9 +108,7 @@ func tableSnapshot(table *v1alpha1.TableStatus, history *lossdetect.History) *me
 	return snapshot
 }
 
-func transportSnapshots(
-	inbox *v1alpha1.MessagingInbox, observations policy.Observations, now time.Time,
-) []metrics.Transport {
+func transportSnapshots(inbox *v1alpha1.MessagingInbox, now time.Time) []metrics.Transport {
 	outboxes := map[v1alpha1.TransportName]bool{}
 	failures := map[v1alpha1.TransportName]bool{}
 	maxAges := map[v1alpha1.TransportName]*time.Duration{}
@@ -132,12 +129,9 @@ func transportSnapshots(
 			Name: status.Name, Window: duration(status.Window),
 			Outbox: outboxes[name], Failure: failures[name], MaxAge: maxAges[name],
 		}
-		if result, probed := observations.Results[status.Name]; probed {
-			addProbe(&snapshot, result)
-		}
 		oldest, scanned := oldestScanned[name]
 		snapshot.Scanned = scanned
-		if snapshot.Failure && snapshot.OldestAge == nil && oldest != nil {
+		if oldest != nil {
 			snapshot.OldestAge = new(max(0, now.Sub(oldest.Time)))
 		}
 		snapshots = append(snapshots, snapshot)
@@ -176,34 +170,10 @@ func oldestScannedMessages(
 
 // scannedQueueName returns the expected ScannedQueue.Queue of a transport.
 func scannedQueueName(t *v1alpha1.Transport) string {
-	if t.Type == v1alpha1.TransportDoctrine && t.Observe != nil && t.Observe.Queue != "" {
-		return t.Observe.Queue
+	if t.Type == v1alpha1.TransportDoctrine && t.Queue != nil && t.Queue.Name != "" {
+		return t.Queue.Name
 	}
 	return string(t.Name)
-}
-
-// addProbe adds the latest probe result. After a failed probe, earlier counts are omitted because
-// they may be stale.
-func addProbe(snapshot *metrics.Transport, result queuestate.Result) {
-	if result.Failure == nil && result.At.IsZero() {
-		return // not probed yet
-	}
-	succeeded := result.Failure == nil
-	snapshot.Observed = &succeeded
-	if !succeeded || result.Seen == nil {
-		return
-	}
-	seen := result.Seen
-	snapshot.Pending = new(seen.Pending)
-	snapshot.Stuck = new(seen.Stuck)
-	if seen.AgeUnknown && seen.Oldest == nil {
-		return
-	}
-	age := time.Duration(0) // an empty transport
-	if seen.Oldest != nil {
-		age = max(0, result.At.Sub(*seen.Oldest)) // the age at the probe; the message may be gone by now
-	}
-	snapshot.OldestAge = &age
 }
 
 func statusNumber(status metav1.ConditionStatus) float64 {

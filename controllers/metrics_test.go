@@ -8,7 +8,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/manifest"
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/telemetry/metrics"
@@ -28,9 +27,9 @@ func TestAddProbe_UsesOnlyLatestResult(t *testing.T) {
 		"not probed yet":        {queuestate.Result{}, "unknown", -1, -1},
 		"successful probe":      {queuestate.Result{At: now, Seen: seen}, "yes", 3, 90 * time.Second},
 		"empty transport":       {queuestate.Result{At: now, Seen: &queuestate.Observation{}}, "yes", 0, 0},
-		"failed probe":          {queuestate.Result{At: now, Failure: &queuestate.Failure{}}, "no", -1, -1},
-		"failure after success": {queuestate.Result{At: now, Seen: seen, Failure: &queuestate.Failure{}}, "no", -1, -1},
-		"missing Secret":        {queuestate.Result{Failure: &queuestate.Failure{}}, "no", -1, -1},
+		"failed probe":          {queuestate.Result{At: now, Failure: &queuescan.Failure{}}, "no", -1, -1},
+		"failure after success": {queuestate.Result{At: now, Seen: seen, Failure: &queuescan.Failure{}}, "no", -1, -1},
+		"missing Secret":        {queuestate.Result{Failure: &queuescan.Failure{}}, "no", -1, -1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var snapshot metrics.Transport
@@ -102,11 +101,11 @@ spec:
 	now := time.Now()
 	for name, test := range map[string]struct {
 		queues  []string // their oldest messages are 40, 39, ... days old
-		observe *v1alpha1.ObserveSpec
+		observe *v1alpha1.QueueSpec
 		want    time.Duration // -1: no series
 	}{
 		"transport name":       {[]string{"other", "failed"}, nil, 39 * day},
-		"declared queue name":  {[]string{"failed", "dead"}, &v1alpha1.ObserveSpec{Queue: "dead"}, 39 * day},
+		"declared queue name":  {[]string{"failed", "dead"}, &v1alpha1.QueueSpec{Name: "dead"}, 39 * day},
 		"oldest unowned queue": {[]string{"orders", "default", "dead", "other"}, nil, 38 * day},
 		"work queues only":     {[]string{"orders", "default"}, nil, -1},
 	} {
@@ -117,7 +116,7 @@ spec:
 				scan.Queues = append(scan.Queues, v1alpha1.ScannedQueue{Queue: queue, OldestMessage: &oldest})
 			}
 			inbox := &v1alpha1.MessagingInbox{Spec: must.Get(manifest.Parse("inbox.yaml", []byte(document))).Or(t)[0].Spec}
-			inbox.Spec.Transports[1].Observe = test.observe
+			inbox.Spec.Transports[1].Queue = test.observe
 			inbox.Status = v1alpha1.MessagingInboxStatus{
 				Renewal: &v1alpha1.RenewalStatus{
 					LastScan: &metav1.Time{Time: now}, Deadline: &metav1.Time{Time: now.Add(day)},
@@ -177,6 +176,6 @@ func TestSnapshot_ReportsSinceWhenFirstScanIsPending(t *testing.T) {
 }
 
 func TestScannedQueueName_UsesTransportNameForRedis(t *testing.T) {
-	failed := &v1alpha1.Transport{Name: "failed", Type: v1alpha1.TransportRedis, Observe: &v1alpha1.ObserveSpec{Queue: "stream"}}
+	failed := &v1alpha1.Transport{Name: "failed", Type: v1alpha1.TransportRedis, Queue: &v1alpha1.QueueSpec{Name: "stream"}}
 	must.Equal(t, scannedQueueName(failed), "failed")
 }

@@ -100,7 +100,7 @@ func runCheck(t *testing.T, inbox *v1alpha1.MessagingInbox) *v1alpha1.MessagingI
 	database := spec.Database
 	exportAll(runconfig.DatabasePrefix, &database.SecretRef, database.CASecretRef, database.ClientCertificateSecretRef)
 	for _, q := range runconfig.Queues(spec) {
-		exportAll(q.EnvPrefix, q.Observe.SecretRef, q.Observe.CASecretRef, q.Observe.ClientCertificateSecretRef)
+		exportAll(q.EnvPrefix, q.Queue.SecretRef, q.Queue.CASecretRef, q.Queue.ClientCertificateSecretRef)
 	}
 	return standalone.Manifests(t.Context(), []*v1alpha1.MessagingInbox{inbox}, env)[0].MessagingInbox
 }
@@ -123,7 +123,7 @@ func TestParity_Declarations(t *testing.T) {
 func TestParity_Renewal(t *testing.T) {
 	t.Parallel()
 	const (
-		maxAge = "redelivery: {maxAge: 48h}, observe: {queue: failed}"
+		maxAge = "redelivery: {maxAge: 48h}, queue: {name: failed}"
 		ready  = "Ready=True/Succeeded"
 		// Only a stored scan makes the condition True.
 		pending, renewed = "RecordsRenewed=Unknown/Pending", "RecordsRenewed=True/Succeeded"

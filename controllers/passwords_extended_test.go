@@ -21,7 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/controllers/jobs"
-	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
@@ -42,11 +42,11 @@ const passwordSpec = `
   pruning: {schedule: '* * * * *'}
   businessKeys: [{table: payments, columns: [id]}]
   transports:
-  - {name: orders, type: redis, observe: {secretRef: {name: redis}, queue: orders, group: workers}}
-  - {name: late, type: redis, observe: {secretRef: {name: sentinels}}}
-  - {name: mail, type: amqp, failureTransport: failed, observe: {secretRef: {name: rabbitmq}, queue: letters}}
-  - {name: failed, type: doctrine, inbox: false, scan: false, redelivery: {maxAge: 72h}, observe: {secretRef: {name: database}}}
-  - {name: unscanned, type: doctrine, inbox: false, scan: false, observe: {table: messenger_messages}}`
+  - {name: orders, type: redis, queue: {secretRef: {name: redis}, queue: orders, group: workers}}
+  - {name: late, type: redis, queue: {secretRef: {name: sentinels}}}
+  - {name: mail, type: amqp, failureTransport: failed, queue: {secretRef: {name: rabbitmq}, queue: letters}}
+  - {name: failed, type: doctrine, inbox: false, scan: false, redelivery: {maxAge: 72h}, queue: {secretRef: {name: database}}}
+  - {name: unscanned, type: doctrine, inbox: false, scan: false, queue: {table: messenger_messages}}`
 
 // servers holds real PostgreSQL, Redis, Redis Sentinel and RabbitMQ servers.
 type servers struct {
@@ -163,7 +163,7 @@ func normalized(text string) string {
 // sample reconciles, waits for the broker probes and records the output.
 func (w *transcript) sample(t *testing.T) {
 	t.Helper()
-	w.observer = probe.NewObserver(time.Hour, time.Now, func(string) {})
+	w.observer = queuescan.NewObserver(time.Hour, time.Now, func(string) {})
 	defer func() { w.observer.Close() }()
 	w.reconcileOnce(t)
 	deadline := time.Now().Add(waitTimeout)
@@ -177,7 +177,7 @@ func (w *transcript) sample(t *testing.T) {
 				break
 			}
 			w.observer.Close()
-			w.observer = probe.NewObserver(time.Hour, time.Now, func(string) {})
+			w.observer = queuescan.NewObserver(time.Hour, time.Now, func(string) {})
 		}
 		if time.Now().After(deadline) {
 			t.Fatalf("timed out waiting for the probes of %s", key)
@@ -198,7 +198,7 @@ func (w *transcript) sample(t *testing.T) {
 // machine.
 func overloaded(observations policy.Observations) bool {
 	for _, result := range observations.Results {
-		if result.Failure != nil && result.Failure.Reason == probe.ReasonUnexpectedError {
+		if result.Failure != nil && result.Failure.Reason == queuescan.ReasonUnexpectedError {
 			return true
 		}
 	}

@@ -15,7 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -31,9 +31,9 @@ const observedSpec = `
   retention: {period: 1000h, applicationPeriod: 1000h}
   pruning: {schedule: '* * * * *'}
   transports:
-  - {name: orders, type: redis, failureTransport: failed, observe: {secretRef: {name: redis}}}
-  - {name: failed, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 336h}, observe: {secretRef: {name: failed}}}
-  - {name: unscanned, type: doctrine, inbox: false, scan: false, observe: {table: messenger_messages}}`
+  - {name: orders, type: redis, failureTransport: failed, queue: {secretRef: {name: redis}}}
+  - {name: failed, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 336h}, queue: {secretRef: {name: failed}}}
+  - {name: unscanned, type: doctrine, inbox: false, scan: false, queue: {table: messenger_messages}}`
 
 // In the most common setup, the failure transport is in the inbox's database and needs no Secret of
 // its own.
@@ -49,7 +49,7 @@ func TestObserve_ReusesInboxConnection(t *testing.T) {
   transports:
   - {name: orders, type: amqp, failureTransport: failed}
   - {name: failed, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 336h}, `+
-		`observe: {table: messenger_messages, queue: failed}}`)
+		`queue: {table: messenger_messages, queue: failed}}`)
 	apply(t, inbox)
 	await(t, inbox, v1alpha1.ConditionTransportsObserved, metav1.ConditionFalse, v1alpha1.ReasonProbeFailed,
 		"failed (SecretNotFound): Secret database does not exist "+
@@ -60,7 +60,7 @@ func TestObserve_ReusesInboxConnection(t *testing.T) {
 }
 
 const (
-	observedWorkQueue = "transports: [{name: orders, type: doctrine, observe: {queue: default}}]"
+	observedWorkQueue = "transports: [{name: orders, type: doctrine, queue: {name: default}}]"
 	insertOverdue     = `INSERT INTO messenger_messages (body, headers, queue_name, created_at, available_at)
 		VALUES ('', '[]', 'default', '2020-02-02', '2020-02-02')`
 )
@@ -72,7 +72,7 @@ func (s *harness) startProbing(t *testing.T) (awaitProbeAfterMinute func()) {
 	var elapsed, changes atomic.Int64
 	start := s.now
 	clock := func() time.Time { return start.Add(time.Duration(elapsed.Load())) }
-	s.observer = probe.NewObserver(observeInterval, clock, func(string) { changes.Add(1) })
+	s.observer = queuescan.NewObserver(observeInterval, clock, func(string) { changes.Add(1) })
 	t.Cleanup(s.observer.Close)
 	s.step(t)
 	wait.Until(t, "the first probe ends", func() bool { return changes.Load() == 1 })

@@ -45,8 +45,8 @@ func TestRabbitMQ_StalledQueuesBlockPruning(t *testing.T) {
 	inbox := newInbox(t, namespace, `
   database: {secretRef: {name: database}}
   transports:
-  - {name: orders, type: amqp, observe: {secretRef: {name: rabbitmq}, queue: orders}}
-  - {name: mail, type: amqp, observe: {secretRef: {name: rabbitmq}, queue: mail}}`)
+  - {name: orders, type: amqp, queue: {secretRef: {name: rabbitmq}, queue: orders}}
+  - {name: mail, type: amqp, queue: {secretRef: {name: rabbitmq}, queue: mail}}`)
 	apply(t, inbox)
 
 	await(t, inbox, v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonUnbounded,

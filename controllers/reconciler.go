@@ -20,7 +20,6 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/controllers/jobs"
-	"github.com/messaginginbox/operator/internal/broker/probe"
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/postgres"
@@ -67,7 +66,6 @@ type Reconciler struct {
 
 	// memories maps the name of each resource to its *memory.
 	memories sync.Map
-	observer *probe.Observer
 	// active maps the request of each running reconcile to its start time.
 	active sync.Map
 	// wallClock is compared with the database's clock. If nil, it is time.Now.
@@ -132,7 +130,6 @@ func (r *Reconciler) reconcile(statusCtx context.Context, inbox *v1alpha1.Messag
 	}
 
 	// The table and the lease are prerequisites of the other observations, so they are acted on first.
-	r.observeTransports(ctx, s)
 	r.reconcileSchema(ctx, s)
 	// The preliminary decision lacks the facts about records and Jobs, and says what to query for them.
 	preliminary := r.reconcileLease(ctx, s)
@@ -140,7 +137,7 @@ func (r *Reconciler) reconcile(statusCtx context.Context, inbox *v1alpha1.Messag
 	s.SampleTransports(ctx, preliminary)
 	active, err := r.observeCluster(ctx, s, preliminary)
 
-	decision := r.decide(ctx, s)
+	decision := s.decide(ctx)
 	if claim := decision.PublishLease; claim != nil && claim.Lost.After(preliminary.State.LastLoss) {
 		// Publish a new loss before the status shows it, because inbox audit reads the lease.
 		s.publishLease(ctx, *claim)
@@ -152,7 +149,6 @@ func (r *Reconciler) reconcile(statusCtx context.Context, inbox *v1alpha1.Messag
 
 	s.Memory.History = decision.History
 	r.publishMetrics(s, decision)
-	r.paceProbes(s, &decision.Status)
 	result := r.nextReconcile(s, &decision.Status)
 	if err = errors.Join(err, r.transientError(s), r.patchStatus(statusCtx, inbox, decision)); err != nil {
 		return ctrl.Result{Priority: result.Priority}, err
@@ -161,9 +157,9 @@ func (r *Reconciler) reconcile(statusCtx context.Context, inbox *v1alpha1.Messag
 }
 
 // decide evaluates the facts. If a loss may be harmless, it checks the queues and evaluates again.
-func (r *Reconciler) decide(ctx context.Context, s *scope) *policy.Decision {
+func (s *scope) decide(ctx context.Context) *policy.Decision {
 	decision := s.evaluate()
-	if decision.CheckQueue == nil || !r.queuesEmpty(ctx, s, decision.CheckQueue) {
+	if decision.CheckQueue == nil || !s.queuesEmpty(ctx, decision.CheckQueue) {
 		return decision
 	}
 	s.Facts.Records.QueuesEmpty = true
@@ -195,7 +191,6 @@ func (r *Reconciler) CheckLiveness(*http.Request) error {
 
 // forget drops the in-memory state of a resource.
 func (r *Reconciler) forget(name types.NamespacedName) {
-	r.forgetTransports(name)
 	r.memories.Delete(name)
 	r.Metrics.Forget(name.Namespace, name.Name)
 }

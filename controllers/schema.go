@@ -36,7 +36,7 @@ func (r *Reconciler) reconcileSchema(ctx context.Context, s *scope) {
 		facts.Building, facts.ApplyFailure = r.runningMigration(ctx, s)
 		return
 	}
-	if facts.Plan == nil || !r.decide(ctx, s).MayMigrate {
+	if facts.Plan == nil || !s.decide(ctx).MayMigrate {
 		return
 	}
 	if s.Table.Bytes > inlineBuildLimit {

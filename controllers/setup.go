@@ -16,7 +16,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
-	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/controllers/jobs"
@@ -46,7 +45,6 @@ func (r *Reconciler) SetupWithManager(ctx context.Context, manager ctrl.Manager,
 	controlled := ctrl.NewControllerManagedBy(manager).
 		For(&v1alpha1.MessagingInbox{}, builder.WithPredicates(changed)).
 		Owns(&batchv1.Job{}, builder.WithPredicates(jobs.Events())).
-		WatchesRawSource(source.Func(r.startObserver)).
 		WithOptions(controller.Options{
 			MaxConcurrentReconciles: maxConcurrent,
 			RateLimiter: workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](
@@ -78,7 +76,7 @@ func addIndexes(ctx context.Context, manager ctrl.Manager) error {
 
 // secretsOf returns the sorted names of the Secrets that the resource's connections use.
 func secretsOf(inbox *v1alpha1.MessagingInbox) []string {
-	return credentials.SecretNames(&inbox.Spec)
+	return credentials.SecretNames(&inbox.Spec.Database)
 }
 
 func (r *Reconciler) readersOfSecret(ctx context.Context, secret client.Object) []reconcile.Request {

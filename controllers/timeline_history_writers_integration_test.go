@@ -78,7 +78,7 @@ func (w *writer) manifest(namespace string, retention historyRetention, names []
 	c := w.settings
 	failed := failureQueue
 	if w.server != nil {
-		failed = "{name: failed, type: redis, inbox: false, observe: {secretRef: {name: redis}, queue: " + failedStream + "}}"
+		failed = "{name: failed, type: redis, inbox: false, queue: {secretRef: {name: redis}, queue: " + failedStream + "}}"
 	}
 	var declared []string
 	options := "type: doctrine"

@@ -23,7 +23,6 @@ const (
 	ConditionRecordsRenewed       = "RecordsRenewed"
 	ConditionTransactionShared    = "TransactionShared"
 	ConditionBusinessKeysEnforced = "BusinessKeysEnforced"
-	ConditionTransportsObserved   = "TransportsObserved"
 )
 
 // Reasons of the conditions. Causes that need the same action share a reason and differ in their
@@ -75,8 +74,6 @@ const (
 	ReasonForeignPurge       = "ForeignPurge" // another client deletes unexpired records
 	ReasonRenewalOverdue     = "RenewalOverdue"
 	ReasonWindowGrew         = "WindowGrew" // the window now requires records that were already pruned
-	ReasonMaxAgeExceeded     = "MaxAgeExceeded"
-	ReasonBacklog            = "Backlog" // a message has waited longer than declared
 	ReasonStatusUnreadable   = "StatusUnreadable"
 	ReasonPreviousRetention  = "PreviousRetention"
 	ReasonUnreadableMessages = "UnreadableMessages"
@@ -97,5 +94,4 @@ const (
 	ReasonUncoveredRecords      = "UncoveredRecords" // the table has recent records of transports without a window
 	ReasonNoRecords             = "NoRecords"
 	ReasonBusinessKeyMissing    = "BusinessKeyMissing"
-	ReasonProbeFailed           = "ProbeFailed"
 )

@@ -123,10 +123,6 @@ type TransportStatus struct {
 	// window is how long after handling a message can be redelivered. It is omitted if unbounded.
 	// +optional
 	Window *metav1.Duration `json:"window,omitempty"`
-	// oldestMessage is when the oldest due message entered the transport, according to the last
-	// conclusive probe. It is omitted for waits under a minute.
-	// +optional
-	OldestMessage *metav1.Time `json:"oldestMessage,omitempty"`
 	// lastRecord is the time of the transport's newest record, accurate to an hour. For amqp, it does
 	// not advance until a backlog caused by stalled workers has drained.
 	// +optional

@@ -43,8 +43,8 @@ func ReservedTransportNames() []string {
 
 // RedeliverySpec describes the workers of all transports.
 type RedeliverySpec struct {
-	// maxDowntime is the longest worker outage, including the time to drain the backlog. If a
-	// message is observed to wait longer, its transport's window uses the observed wait. Default: 24h.
+	// maxDowntime is the longest worker outage, including the time to drain the backlog. Nothing
+	// checks this value against a broker. Default: 24h.
 	// +optional
 	// +default="24h"
 	MaxDowntime *Duration `json:"maxDowntime,omitempty"`
@@ -77,8 +77,8 @@ type RedeliverySpec struct {
 // +kubebuilder:validation:XValidation:rule="!has(self.redelivery) || !has(self.redelivery.heartbeat) || self.type == 'amqp'",fieldPath=".redelivery.heartbeat",message="requires type amqp"
 // +kubebuilder:validation:XValidation:rule="!has(self.redelivery) || !has(self.redelivery.visibilityTimeout) || self.type == 'sqs'",fieldPath=".redelivery.visibilityTimeout",message="requires type sqs"
 // +kubebuilder:validation:XValidation:rule="!has(self.redelivery) || !has(self.redelivery.ttr) || self.type == 'beanstalkd'",fieldPath=".redelivery.ttr",message="requires type beanstalkd"
-// +kubebuilder:validation:XValidation:rule="!has(self.observe) || self.type in ['doctrine', 'redis', 'amqp']",fieldPath=".observe",message="only doctrine, redis and amqp transports can be probed: remove observe"
-// +kubebuilder:validation:XValidation:rule="!has(self.observe) || has(self.observe.secretRef) || !(self.type in ['redis', 'amqp'])",fieldPath=".observe.secretRef",message="is required unless type is doctrine"
+// +kubebuilder:validation:XValidation:rule="!has(self.queue) || self.type in ['doctrine', 'redis']",fieldPath=".queue",message="only Doctrine and Redis queues can be scanned: remove queue"
+// +kubebuilder:validation:XValidation:rule="!has(self.queue) || has(self.queue.secretRef) || self.type != 'redis'",fieldPath=".queue.secretRef",message="is required for a Redis queue"
 type Transport struct {
 	// name of the transport, as in the application's configuration.
 	// +required
@@ -121,16 +121,17 @@ type Transport struct {
 
 	// scan set to false switches off renewal for this failure transport or outbox; a failure
 	// transport then needs redelivery.maxAge. By default, pruning runs scan a doctrine transport, and a
-	// redis transport with observe.secretRef, and renew the records of the waiting messages. A
+	// redis transport with queue.secretRef, and renew the records of the waiting messages. A
 	// doctrine transport is expected in the table messenger_messages of the inbox's database. If it
-	// is elsewhere, set observe. Runs also scan each other queue table of the inbox's schema, and each
-	// table that observe.table names without observe.secretRef, unless scan is false for it.
+	// is elsewhere, set queue. Runs also scan each other queue table of the inbox's schema, and each
+	// table that queue.table names without queue.secretRef, unless scan is false for it.
 	// +optional
 	Scan *bool `json:"scan,omitempty"`
 
-	// observe configures how the operator probes a doctrine, redis or amqp transport.
+	// queue says where the messages of a doctrine or redis transport wait. A redis transport is scanned
+	// only if it is a failure transport or an outbox.
 	// +optional
-	Observe *ObserveSpec `json:"observe,omitempty"`
+	Queue *QueueSpec `json:"queue,omitempty"`
 }
 
 // TransportRedelivery holds the settings that determine how late a transport can redeliver a
@@ -138,9 +139,9 @@ type Transport struct {
 // its origin.
 type TransportRedelivery struct {
 	// window declares how long after handling this transport can redeliver a message, including the
-	// longest downtime. A longer observed value takes precedence. Time spent in the outbox and the
-	// failure transports is added. On an outbox or failure transport, window is that transport's
-	// contribution to other windows, excluding its own failure transports.
+	// longest downtime. Time spent in the outbox and the failure transports is added. On an outbox or
+	// failure transport, window is that transport's contribution to other windows, excluding its own
+	// failure transports.
 	// +optional
 	Window *Duration `json:"window,omitempty"`
 	// redeliverTimeout is the option redeliver_timeout of a doctrine, redis, mongodb or
@@ -178,11 +179,11 @@ type TransportRedelivery struct {
 	RetryStrategy *RetryStrategy `json:"retryStrategy,omitempty"`
 	// maxAge is the longest time from a message's first entry into this failure transport until it
 	// is handled or removed, including redispatches. It is required unless the transport is scanned.
-	// For a scanned transport, it sets the alert threshold and covers messages with unreadable ids.
+	// For a scanned transport, it covers only messages with unreadable ids.
 	// +optional
 	MaxAge *Duration `json:"maxAge,omitempty"`
-	// replayWindow is how long after its first delivery an administrator may replay a message. It is
-	// required if the broker keeps handled messages, such as dead letters. Default: 0s (never).
+	// replayWindow is how long after its first delivery an administrator may replay a message. Set it
+	// if the broker keeps handled messages, as a dead letter queue does. Default: 0s (never).
 	// +optional
 	ReplayWindow *Duration `json:"replayWindow,omitempty"`
 	// maxHandlerTime overrides spec.redelivery.maxHandlerTime. A failure transport uses the longest

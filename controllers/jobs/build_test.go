@@ -48,7 +48,7 @@ func TestTemplate_MountsOnlySecretsOfRole(t *testing.T) {
 		database: {secretRef: {name: app}, host: pg, name: shop, caSecretRef: {name: ca}, pruningSecretRef: {name: pruner},
 			migrationSecretRef: {name: owner}, handlerSecretRefs: [{name: app, key: handler}]},
 		transports: [{name: outbox, type: doctrine},
-			{name: failed, type: redis, observe: {secretRef: {name: redis}, caSecretRef: {name: ca}}}]}`), &inbox.Spec))
+			{name: failed, type: redis, queue: {secretRef: {name: redis}, caSecretRef: {name: ca}}}]}`), &inbox.Spec))
 	ca := string(certificates.New(t).PEM)
 	secrets := map[string]string{
 		"app/DATABASE_URL": "postgresql://app@pg/shop", "app/handler": "postgresql://handler@pg/shop", "app/APP_SECRET": "x",

@@ -14,7 +14,6 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/broker/probe"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/inbox/audit"
@@ -153,18 +152,18 @@ func (a *auditFlags) options(inbox *v1alpha1.MessagingInbox, env runconfig.Env) 
 	options.Table = config.Table
 	options.Retention = min(policy.Period(&inbox.Spec), inbox.Spec.Retention.ApplicationPeriod.Duration())
 	if len(config.Prune.Queues) > 0 {
-		options.Targets = func() ([]probe.Target, error) { return runner.ScanTargets(config, env, postgres.Limits{}) }
+		options.Targets = func() ([]queuescan.Target, error) { return runner.ScanTargets(config, env, postgres.Limits{}) }
 	}
 	options.Named = policy.NamedTables(&inbox.Spec)
 	options.FailureQueues = append(options.FailureQueues, failureQueues(&inbox.Spec)...)
 	for i := range inbox.Spec.Transports {
 		transport := &inbox.Spec.Transports[i]
-		if observe := transport.Observe; observe != nil && observe.Table != "" && observe.SecretRef == nil {
-			options.Declared = append(options.Declared, string(observe.Table))
+		if queue := transport.Queue; queue != nil && queue.Table != "" && queue.SecretRef == nil {
+			options.Declared = append(options.Declared, string(queue.Table))
 		}
 		switch {
-		case policy.OnlyExcludesTable(&inbox.Spec, transport) && transport.Observe.SecretRef == nil:
-			options.Excluded = append(options.Excluded, string(transport.Observe.Table))
+		case policy.OnlyExcludesTable(&inbox.Spec, transport) && transport.Queue.SecretRef == nil:
+			options.Excluded = append(options.Excluded, string(transport.Queue.Table))
 		case !transport.HasInbox():
 			options.WithoutInbox = append(options.WithoutInbox, string(transport.Name))
 		case transport.BatchHandlers:
@@ -188,8 +187,8 @@ func failureQueues(spec *v1alpha1.MessagingInboxSpec) (names []string) {
 		names = append(names, chain...)
 	}
 	for i := range spec.Transports {
-		if t := &spec.Transports[i]; t.Observe != nil && t.Observe.Queue != "" && slices.Contains(names, string(t.Name)) {
-			names = append(names, t.Observe.Queue)
+		if t := &spec.Transports[i]; t.Queue != nil && t.Queue.Name != "" && slices.Contains(names, string(t.Name)) {
+			names = append(names, t.Queue.Name)
 		}
 	}
 	return names

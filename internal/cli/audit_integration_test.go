@@ -118,7 +118,7 @@ func TestAudit_FindsQueueTablesInCatalog(t *testing.T) {
 		"ALTER TABLE parked SET SCHEMA queues", symfony.MessagesTable)
 	finish(t, command(url, "audit"), nil).must(t, exitFailure, "have a record: 1", "queues.parked")
 	excluding := writeManifest(t, "discardsFailedMessages: true, transports: [{name: orders, type: doctrine}, "+
-		"{name: backup, type: doctrine, inbox: false, scan: false, observe: {table: queues.parked}}]")
+		"{name: backup, type: doctrine, inbox: false, scan: false, queue: {table: queues.parked}}]")
 	finish(t, command(url, "audit", "-f", excluding), nil).must(t, exitDone)
 
 	// A schema with its own inbox table is another tenant's.
@@ -137,7 +137,7 @@ func TestAudit_NamesSkippedCopy(t *testing.T) {
 	finish(t, command(url, "audit", "--list"), nil).must(t, exitDone, "Skipped: public.parked")
 
 	declaring := writeManifest(t, "discardsFailedMessages: true, transports: [{name: orders, type: doctrine}, "+
-		"{name: parked, type: doctrine, inbox: false, observe: {table: parked}}]")
+		"{name: parked, type: doctrine, inbox: false, queue: {table: parked}}]")
 	o := finish(t, command(url, "audit", "-f", declaring, "-o", "json"), nil).must(t, exitFailure)
 	report := decode[audit.Report](t, o.stdout)
 	must.Equal(t, report.WithRecord, 1, "messages with a record")
@@ -188,7 +188,7 @@ func TestAudit_NamesFailureTableThatManifestOmits(t *testing.T) {
 	headers, body := symfony.FailedJSON("1", "orders")
 	must.Get(pgtest.Connect(t, url).Exec(t.Context(),
 		"INSERT INTO queues.parked (headers, body, queue_name) VALUES ($1, $2, 'failed')", headers, body)).Or(t)
-	finish(t, command(url, "audit", "-f", manifest), nil).must(t, exitFailure, "queues.parked has failed messages", "observe.table")
+	finish(t, command(url, "audit", "-f", manifest), nil).must(t, exitFailure, "queues.parked has failed messages", "queue.table")
 }
 
 func TestAudit_CountsFailedMessagesWithoutInbox(t *testing.T) {

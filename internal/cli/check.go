@@ -120,7 +120,6 @@ type checkReport struct {
 	LastScans []leaseScan `json:"lastScans,omitempty"`
 	// leaseUnknown means that one of the other leases may be the resource's own.
 	leaseUnknown bool
-	probes       standalone.Probes
 }
 
 // leaseScan says when a lease last scanned its queues.
@@ -168,7 +167,6 @@ func checkAll(ctx context.Context, inboxes []*v1alpha1.MessagingInbox, env runco
 			Scan:              result.Scan,
 			Renewal:           inbox.Status.Renewal,
 			LastScans:         leaseScans(result),
-			probes:            result.Probes,
 		})
 	}
 	return reports
@@ -309,9 +307,6 @@ func printConditions(out *strings.Builder, report *checkReport, destination stre
 	for _, c := range report.Conditions {
 		if report.isRedundant(&c) {
 			continue
-		}
-		if c.Reason == v1alpha1.ReasonProbeFailed && report.probes.ExplainedBy(report.condition(v1alpha1.ConditionRecordsRenewed).Message) {
-			c.Message = "See RecordsRenewed above."
 		}
 		if c.Type == v1alpha1.ConditionRecordsProtected && len(report.Warnings) > 0 {
 			c.Message = "See the warnings below."

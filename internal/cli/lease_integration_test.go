@@ -192,7 +192,7 @@ func TestReleaseLease_KeepsOwnLeaseAfterPause(t *testing.T) {
 func TestReleaseLease_DoesNotLowerAfterFailedProbe(t *testing.T) {
 	t.Parallel()
 	const spec = "discardsFailedMessages: true, retention: {applicationPeriod: 365d}, " +
-		"transports: [{name: orders, type: redis, observe: {secretRef: {name: redis}, queue: orders}}], "
+		"transports: [{name: orders, type: redis, queue: {secretRef: {name: redis}, queue: orders}}], "
 	const unreachable = "INBOX_QUEUE_ORDERS_URL=redis://127.0.0.1:1"
 	url := newExpiredInbox(t, 10)
 	pruneWith(t, url, spec+"redelivery: {maxDowntime: 300h}", unreachable).must(t, exitDone)

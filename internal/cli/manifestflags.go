@@ -26,7 +26,7 @@ cluster requires:
 
   INBOX_DATABASE_URL      the inbox's database, including its Doctrine queues
   INBOX_QUEUE_<NAME>_URL  a redis or amqp transport with observe, or a doctrine
-                          transport with observe.secretRef; <NAME> is its name
+                          transport with queue.secretRef; <NAME> is its name
                           in upper case, with _ for all but letters and digits
 
 For TLS, replace _URL with _CA, _CERTIFICATE and _KEY (all in PEM). For Redis

@@ -57,8 +57,8 @@ func TestPrune_AdvisesRemovalOnlyInKnownFailureQueue(t *testing.T) {
 	// The unreadable message is in the queue "failed".
 	for name, test := range map[string]struct{ work, outbox, failure, advice string }{
 		"failure queue":           {"queue: work", "queue: outbox", "queue: failed", removalAdvice},
-		"unnamed failure queue":   {"queue: work", "queue: outbox", "", "set observe.queue"},
-		"unnamed outbox":          {"queue: work", "", "queue: failed", "set observe.queue"},
+		"unnamed failure queue":   {"queue: work", "queue: outbox", "", "set queue.name"},
+		"unnamed outbox":          {"queue: work", "", "queue: failed", "set queue.name"},
 		"outbox":                  {"queue: work", "queue: failed", "queue: dead", "let the relay publish"},
 		"work queue":              {"queue: failed", "queue: outbox", "queue: dead", "check the workers"},
 		"shared with the outbox":  {"queue: work", "queue: failed", "queue: failed", "inbox audit --list"},
@@ -69,9 +69,9 @@ func TestPrune_AdvisesRemovalOnlyInKnownFailureQueue(t *testing.T) {
 			url := newApplication(t)
 			pgtest.ExecuteAt(t, url, "UPDATE messenger_messages SET headers = '[]', body = 'x'")
 			spec := `transports: [
-				{name: orders, type: doctrine, outbox: outbox, failureTransport: failures, observe: {` + test.work + `}},
-				{name: outbox, type: doctrine, inbox: false, observe: {` + test.outbox + `}},
-				{name: failures, type: doctrine, inbox: false, observe: {` + test.failure + `}}], `
+				{name: orders, type: doctrine, outbox: outbox, failureTransport: failures, queue: {` + test.work + `}},
+				{name: outbox, type: doctrine, inbox: false, queue: {` + test.outbox + `}},
+				{name: failures, type: doctrine, inbox: false, queue: {` + test.failure + `}}], `
 			problem := pruneWith(t, url, spec).must(t, exitFailure).report(t).Scan.Problem
 			must.Contain(t, problem, test.advice)
 			must.Equal(t, strings.Contains(problem, "remove"), test.advice == removalAdvice, problem)

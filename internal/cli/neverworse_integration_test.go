@@ -31,7 +31,7 @@ const (
 	simpleTransports = `transports: [{name: async, type: doctrine, failureTransport: failed},
 		{name: failed, type: doctrine, inbox: false}]`
 	namedFailureQueue = `transports: [{name: async, type: doctrine, failureTransport: failed},
-		{name: failed, type: doctrine, inbox: false, observe: {queue: failed}}]`
+		{name: failed, type: doctrine, inbox: false, queue: {name: failed}}]`
 	noFailureQueue = `discardsFailedMessages: true, transports: [{name: async, type: amqp}]`
 )
 

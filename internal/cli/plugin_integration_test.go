@@ -205,7 +205,7 @@ func TestWindowAndCompletion_ReadCluster(t *testing.T) {
 	observed := createInbox(t, namespace, "observed")
 	observed.Spec.Transports = []v1alpha1.Transport{{
 		Name: "orders", Type: v1alpha1.TransportAMQP,
-		Observe: &v1alpha1.ObserveSpec{SecretRef: &v1alpha1.SecretKeyReference{Name: "broker", Key: "url"}},
+		Queue: &v1alpha1.QueueSpec{SecretRef: &v1alpha1.SecretKeyReference{Name: "broker", Key: "url"}},
 	}}
 	must.Succeed(t, kubeClient(t).Update(t.Context(), observed))
 	observed.Status.WorkingState = `{"version":2,"brokers":{"orders":{"consumerTimeout":"4h"}}}`

@@ -79,9 +79,6 @@ func (p *pruneFlags) run(command *cobra.Command) error {
 	}
 	plan := standalone.PlanPruning(command.Context(), inbox, env, p.dryRun)
 	report, err := p.prune(command, plan, env)
-	if warning := plan.ProbeWarning(report.Scan); warning != "" {
-		printWarning(command.ErrOrStderr(), "%s", warning)
-	}
 	scan := runner.ScanResult(report.Scan)
 	// The scan's errors come first, so that they decide the exit code.
 	err = errors.Join(scanError(scan), lateError(report.Scan), runner.PruneError(report, err))

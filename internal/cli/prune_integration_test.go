@@ -278,7 +278,7 @@ func TestPrune_QuietPrintsOnlyWarnings(t *testing.T) {
 func TestPrune_QuietReportsFailedProbeAndDeletes(t *testing.T) {
 	t.Parallel()
 	file := writeManifest(t,
-		"discardsFailedMessages: true, transports: [{name: orders, type: amqp, observe: {queue: orders}}, {name: mails, type: amqp}]")
+		"discardsFailedMessages: true, transports: [{name: orders, type: amqp, queue: {name: orders}}, {name: mails, type: amqp}]")
 	for brokerURL, want := range map[string]string{
 		"":                               "INBOX_QUEUE_ORDERS_URL is unset or empty",
 		"http://app:hunter2@127.0.0.1:1": "127.0.0.1:1",
@@ -297,7 +297,7 @@ func TestPrune_QuietReportsBacklogOnlyIfItPostponesDeletion(t *testing.T) {
 	t.Parallel()
 	// Without a scan, no record is renewed, so the retention must cover the wait.
 	file := writeManifest(t, "retention: {period: 168h, applicationPeriod: 8760h}, discardsFailedMessages: true, "+
-		"transports: [{name: orders, type: doctrine, scan: false, observe: {queue: default}}, {name: mails, type: amqp}]")
+		"transports: [{name: orders, type: doctrine, scan: false, queue: {name: default}}, {name: mails, type: amqp}]")
 	run := func(age string) (mail string, records int64) {
 		url := newExpiredInbox(t, 30)
 		pgtest.ExecuteAt(t, url, symfony.MessagesTable, `INSERT INTO messenger_messages (headers, body, queue_name, created_at, available_at)

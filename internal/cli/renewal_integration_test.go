@@ -15,7 +15,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/manifest"
@@ -34,8 +34,8 @@ import (
 // Failure transports for withFailureQueue.
 const (
 	inInboxDatabase = "type: doctrine"
-	inOtherDatabase = "type: doctrine, observe: {secretRef: {name: failed}}"
-	inRedis         = "type: redis, observe: {secretRef: {name: failed}, queue: failed}"
+	inOtherDatabase = "type: doctrine, queue: {secretRef: {name: failed}}"
+	inRedis         = "type: redis, queue: {secretRef: {name: failed}, queue: failed}"
 )
 
 // withFailureQueue returns the spec of an application whose failure queue has no maxAge.
@@ -101,7 +101,7 @@ func editScanState(t *testing.T, url, spec string, report pruner.Report, edit fu
 	conn, config := pgtest.Connect(t, url), pruneConfig(t, spec).Prune
 	table := leasetable.New(publicTable(), must.Get(dbschema.Inspect(t.Context(), conn, publicTable())).Or(t))
 	must.Succeed(t,
-		table.AdvanceScan(t.Context(), conn, config.Lease, config.Renewal.Scope, []queuestate.Source{report.Scan.Queues[0].Source},
+		table.AdvanceScan(t.Context(), conn, config.Lease, config.Renewal.Scope, []dsn.Source{report.Scan.Queues[0].Source},
 			func(state redelivery.ScanState, _ time.Time) redelivery.ScanState {
 				must.Equal(t, state.HoldUntil.After(state.LastScan), true, "the run has stored a hold")
 				edit(&state)
@@ -284,7 +284,7 @@ func TestPrune_FindsTableWithoutDeclaredQueue(t *testing.T) {
 	t.Parallel()
 	const (
 		orders   = "discardsFailedMessages: true, transports: [{name: orders, type: amqp}"
-		excluded = ", {name: backup, type: doctrine, inbox: false, scan: false, observe: {table: backup}}"
+		excluded = ", {name: backup, type: doctrine, inbox: false, scan: false, queue: {table: backup}}"
 	)
 	url := newApplication(t)
 	role := pgtest.NewRole(t, url, "GRANT ALL ON messenger_inbox, messenger_messages TO {role}",
@@ -303,7 +303,7 @@ func TestPrune_RenewsFromCopyOnlyIfDeclared(t *testing.T) {
 	t.Parallel()
 	const (
 		orders = "discardsFailedMessages: true, transports: [{name: orders, type: doctrine}"
-		parked = ", {name: parked, type: doctrine, inbox: false, observe: {table: parked}}"
+		parked = ", {name: parked, type: doctrine, inbox: false, queue: {table: parked}}"
 	)
 	url := newApplication(t)
 	pgtest.ExecuteAt(t, url, "CREATE TABLE parked AS TABLE messenger_messages", "DELETE FROM messenger_messages")
@@ -431,7 +431,7 @@ func TestCheck_ScansWithoutWriting(t *testing.T) {
 	url := newApplication(t)
 	finish(t, command(url, "check", "-f", writeManifest(t, withFailureQueue(inInboxDatabase))), nil).
 		must(t, exitDone, "public.messenger_messages", "Records to renew: 1")
-	const unscanned = "type: doctrine, scan: false, redelivery: {maxAge: 48h}, observe: {queue: failed}"
+	const unscanned = "type: doctrine, scan: false, redelivery: {maxAge: 48h}, queue: {name: failed}"
 	finish(t, command(url, "check", "-f", writeManifest(t, withFailureQueue(unscanned))), nil).must(t, exitFailure,
 		"MaxAgeExceeded")
 	pruneWith(t, url, withFailureQueue(unscanned)).must(t, exitRefused, "MaxAgeExceeded")

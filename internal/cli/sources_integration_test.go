@@ -19,7 +19,7 @@ import (
 // withParkedTable returns a spec whose only queue table is a declared copy.
 func withParkedTable(table string) string {
 	return "discardsFailedMessages: true, transports: [{name: orders, type: amqp}, " +
-		"{name: parked, type: doctrine, inbox: false, observe: {table: " + table + "}}], "
+		"{name: parked, type: doctrine, inbox: false, queue: {table: " + table + "}}], "
 }
 
 // newParkedApplication moves the failed message to archive.parked, and drops the queue table. It returns the
@@ -110,9 +110,9 @@ func TestPrune_RenewsButFailsOnAssumedDefaultStream(t *testing.T) {
 	must.Succeed(t, client.XAdd(t.Context(), entry).Err())
 	env := "INBOX_QUEUE_FAILED_URL=" + broker.URL() + "/messages"
 
-	pruneWith(t, url, withFailureQueue("type: redis, observe: {}"), env).must(t, exitFailure, "observe.queue")
+	pruneWith(t, url, withFailureQueue("type: redis, queue: {}"), env).must(t, exitFailure, "queue.name")
 	mustHaveRecords(t, url, 1000, 1)
-	pruneWith(t, url, withFailureQueue("type: redis, observe: {queue: messages}"), env).must(t, exitDone)
+	pruneWith(t, url, withFailureQueue("type: redis, queue: {name: messages}"), env).must(t, exitDone)
 }
 
 func TestPrune_TreatsOtherRedisDatabaseAsOtherQueue(t *testing.T) {

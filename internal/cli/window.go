@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
@@ -133,19 +132,8 @@ func printWindows(out io.Writer, format string, inboxes []*v1alpha1.MessagingInb
 
 // evaluateWindows returns the windows of a resource and its RetentionSafe condition.
 func evaluateWindows(inbox *v1alpha1.MessagingInbox) (redelivery.Requirement, metav1.Condition) {
-	requirement, _ := policy.ObservedRequirement(&inbox.Spec, policy.LastSeen(policy.Load(inbox), time.Now()))
-	return requirement, retentionSafe(inbox, requirement)
-}
-
-// retentionSafe returns the RetentionSafe condition from the status if it is up to date, and
-// otherwise computes it from the spec. The status is preferred, because it includes the brokers'
-// observed settings.
-func retentionSafe(inbox *v1alpha1.MessagingInbox, requirement redelivery.Requirement) metav1.Condition {
-	condition := meta.FindStatusCondition(inbox.Status.Conditions, v1alpha1.ConditionRetentionSafe)
-	if condition != nil && condition.ObservedGeneration == inbox.Generation {
-		return *condition
-	}
-	return policy.RetentionSafe(&inbox.Spec, requirement)
+	requirement := policy.Requirement(&inbox.Spec)
+	return requirement, policy.RetentionSafe(&inbox.Spec, requirement)
 }
 
 // windowJSON is one resource in the output of "inbox window -o json". A duration that is

@@ -14,7 +14,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/broker/dsn"
-	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/egress"
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/postgres"
@@ -59,8 +59,6 @@ type Resolver struct {
 	Dialer egress.Dialer
 	// Now is the time at which client certificates must be valid.
 	Now time.Time
-	// Inbox is the connection of spec.database.secretRef. If nil, it is read from that Secret.
-	Inbox *postgres.Config
 }
 
 // Database returns the connection of a role. If role is nil, Spec.SecretRef applies.
@@ -160,93 +158,84 @@ func first(values map[string]string, keys []string) (value string) {
 // Queue locates the messages of a transport.
 type Queue struct {
 	// Name is the name of the transport.
-	Name    string               `json:"name"`
-	Type    redelivery.Type      `json:"type"`
-	Observe v1alpha1.ObserveSpec `json:"observe,omitzero"`
-	// RedeliverTimeout is the declared value, or nil. Only probes use it.
-	RedeliverTimeout *time.Duration `json:"-"`
+	Name string             `json:"name"`
+	Type redelivery.Type    `json:"type"`
+	Spec v1alpha1.QueueSpec `json:"spec,omitzero"`
 }
 
 // QueueOf returns the queue of a transport.
 func QueueOf(t *v1alpha1.Transport) Queue {
-	queue := Queue{Name: string(t.Name), Type: redelivery.Type(t.Type), Observe: *cmp.Or(t.Observe, &v1alpha1.ObserveSpec{})}
-	if declared := t.Redelivery; declared != nil && declared.RedeliverTimeout != nil {
-		queue.RedeliverTimeout = &declared.RedeliverTimeout.Duration.Duration
-	}
-	return queue
+	return Queue{Name: string(t.Name), Type: redelivery.Type(t.Type), Spec: *cmp.Or(t.Queue, &v1alpha1.QueueSpec{})}
 }
 
 // Target returns the connection to a queue. inboxSchema is the schema of the inbox table, or "" if
 // that is unknown.
-func (r Resolver) Target(queue Queue, inboxSchema string) (probe.Target, error) {
+func (r Resolver) Target(queue Queue, inboxSchema string) (queuescan.Target, error) {
 	target, err := r.connectQueue(queue)
 	if err != nil {
-		return probe.Target{}, err
+		return queuescan.Target{}, err
 	}
 	target.InboxSchema = inboxSchema
-	if queue.RedeliverTimeout != nil {
-		target.DeclareRedeliverTimeout(*queue.RedeliverTimeout)
-	}
 	return target, nil
 }
 
-func (r Resolver) connectQueue(queue Queue) (probe.Target, error) {
-	observe := queue.Observe
-	place := probe.Place{Queue: observe.Queue, Group: observe.Group, Table: string(observe.Table)}
-	secret := brokerKeys(observe.SecretRef)
+func (r Resolver) connectQueue(queue Queue) (queuescan.Target, error) {
+	spec := queue.Spec
+	place := queuescan.Place{Queue: spec.Name, Table: string(spec.Table)}
+	secret := brokerKeys(spec.SecretRef)
 	values, err := r.read(secret)
 	if err != nil {
-		return probe.Target{}, err
+		return queuescan.Target{}, err
 	}
-	url := cmp.Or(strings.TrimSpace(first(values, secret.required)), probe.InboxDSN)
+	url := cmp.Or(strings.TrimSpace(first(values, secret.required)), queuescan.InboxDSN)
 	if queue.Type != redelivery.Doctrine {
-		target, urlErr := probe.NewTarget(queue.Name, queue.Type, url, place)
-		target.Access, err = r.access(observe.CASecretRef, observe.ClientCertificateSecretRef)
+		target, urlErr := queuescan.NewTarget(queue.Name, queue.Type, url, place)
+		target.Access, err = r.access(spec.CASecretRef, spec.ClientCertificateSecretRef)
 		target.SentinelUsername = values[KeySentinelUsername]
 		target.SentinelPassword = values[KeySentinelPassword]
 		return target, cmp.Or(r.wrap(secret.name, urlErr), err)
 	}
-	config := r.Inbox
+	var config *postgres.Config
 	switch parsed := dsn.Parse(url); {
 	case parsed.Type != redelivery.Doctrine:
-		config, err = r.otherDatabase(url, observe)
+		config, err = r.otherDatabase(url, spec)
 		url = ""
 	case parsed.Host != "default":
 		// Only the application can resolve a connection's name. If the operator guessed the inbox's
 		// database, it could scan the wrong table and delete the records of waiting messages.
 		err = r.wrap(secret.name, invalid("only the application can resolve the DSN's Doctrine connection: "+
-			"use its PostgreSQL URL instead, or write %s if it is the inbox's database", probe.InboxDSN))
-	case config == nil:
+			"use its PostgreSQL URL instead, or write %s if it is the inbox's database", queuescan.InboxDSN))
+	default:
 		config, err = r.Database(nil)
 	}
 	if err != nil {
-		return probe.Target{}, err
+		return queuescan.Target{}, err
 	}
-	return probe.NewDoctrineTarget(queue.Name, url, place, config)
+	return queuescan.NewDoctrineTarget(queue.Name, url, place, config)
 }
 
 // otherDatabase returns the connection of a queue with its own database URL. It inherits the inbox's
 // CA bundle unless the URL specifies otherwise, but never its client certificate.
-func (r Resolver) otherDatabase(url string, observe v1alpha1.ObserveSpec) (*postgres.Config, error) {
+func (r Resolver) otherDatabase(url string, spec v1alpha1.QueueSpec) (*postgres.Config, error) {
 	settings, err := postgres.ParseURL(url)
 	if err != nil {
-		return nil, r.wrap(observe.SecretRef.Name, err)
+		return nil, r.wrap(spec.SecretRef.Name, err)
 	}
-	ca := observe.CASecretRef
+	ca := spec.CASecretRef
 	if settings["sslrootcert"] == "" && settings["sslmode"] != "disable" {
 		ca = cmp.Or(ca, r.Spec.CASecretRef)
 	}
-	access, err := r.access(ca, observe.ClientCertificateSecretRef)
+	access, err := r.access(ca, spec.ClientCertificateSecretRef)
 	if err != nil {
 		return nil, err
 	}
 	config, err := postgres.NewConfig(settings, postgres.Options{Dialer: r.Dialer, CA: access.CA, Client: access.Client})
-	return config, r.wrap(observe.SecretRef.Name, err)
+	return config, r.wrap(spec.SecretRef.Name, err)
 }
 
 // access loads a CA bundle and a client certificate. Both are optional.
-func (r Resolver) access(ca *v1alpha1.SecretKeyReference, client *v1alpha1.ClientCertificateReference) (probe.Access, error) {
-	access := probe.Access{Dialer: r.Dialer}
+func (r Resolver) access(ca *v1alpha1.SecretKeyReference, client *v1alpha1.ClientCertificateReference) (queuescan.Access, error) {
+	access := queuescan.Access{Dialer: r.Dialer}
 	if ca != nil {
 		values, err := r.read(caKeys(ca))
 		if err != nil {

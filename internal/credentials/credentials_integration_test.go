@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/egress"
 	"github.com/messaginginbox/operator/internal/manifest"
 	"github.com/messaginginbox/operator/internal/postgres"
@@ -133,8 +133,8 @@ func TestTarget_InheritsCAForOtherDatabase(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := secrets{"queue": {"url": test.url}, "ca": bundles}.resolver(v1alpha1.DatabaseSpec{CASecretRef: test.inbox})
-			observe := v1alpha1.ObserveSpec{SecretRef: &reference{Name: "queue"}, CASecretRef: test.own}
-			pool, err := must.Get(r.Target(Queue{Type: redelivery.Doctrine, Observe: observe}, "")).Or(t).Open(t.Context())
+			observe := v1alpha1.QueueSpec{SecretRef: &reference{Name: "queue"}, CASecretRef: test.own}
+			pool, err := must.Get(r.Target(Queue{Type: redelivery.Doctrine, Queue: observe}, "")).Or(t).Open(t.Context())
 			if err == nil {
 				pool.Close()
 			}
@@ -168,9 +168,9 @@ func TestResolver_SeparatesNamespaces(t *testing.T) {
 	must.Get(gate.Open(t.Context(), theirs)).Fails(t, `"postgres" does not resolve`) // They still get a slot.
 
 	secret := &reference{Name: "redis"}
-	queue := Queue{Type: redelivery.Redis, Observe: v1alpha1.ObserveSpec{SecretRef: secret, CASecretRef: secret}}
-	must.Get(probe.Probe(t.Context(), must.Get(shop.Target(queue, "")).Or(t))).Fails(t, "has no stream")
-	must.Get(probe.Probe(t.Context(), must.Get(other.Target(queue, "")).Or(t))).Fails(t, "cannot be resolved")
+	queue := Queue{Type: redelivery.Redis, Queue: v1alpha1.QueueSpec{SecretRef: secret, CASecretRef: secret}}
+	must.Get(queuescan.Probe(t.Context(), must.Get(shop.Target(queue, "")).Or(t))).Fails(t, "has no stream")
+	must.Get(queuescan.Probe(t.Context(), must.Get(other.Target(queue, "")).Or(t))).Fails(t, "cannot be resolved")
 }
 
 func TestDatabase_SaysWhereMissingPasswordBelongs(t *testing.T) {
@@ -195,8 +195,8 @@ func TestResolver_SaysThatOperatorConnectsFromOwnPods(t *testing.T) {
 			"db":     {"url": "postgresql://shop@" + host + ":1/app"},
 			"broker": {"url": "http://" + host + ":1"},
 		}.resolver(v1alpha1.DatabaseSpec{SecretRef: reference{Name: "db"}})
-		queue := Queue{Type: redelivery.AMQP, Observe: v1alpha1.ObserveSpec{SecretRef: &reference{Name: "broker"}}}
-		_, err := probe.Probe(t.Context(), must.Get(r.Target(queue, "")).Or(t))
+		queue := Queue{Type: redelivery.AMQP, Queue: v1alpha1.QueueSpec{SecretRef: &reference{Name: "broker"}}}
+		_, err := queuescan.Probe(t.Context(), must.Get(r.Target(queue, "")).Or(t))
 		return []string{login(t, r, nil), fmt.Sprint(err)}
 	}
 	for _, message := range failures("127.0.0.1") {

@@ -64,8 +64,8 @@ func (r Resolver) Keys(roles []*v1alpha1.SecretKeyReference, queues []Queue) map
 		all = append(all, r.roleKeys(*cmp.Or(role, &r.Spec.SecretRef)))
 	}
 	for _, queue := range queues {
-		o := queue.Observe
-		all = append(all, brokerKeys(o.SecretRef), caKeys(o.CASecretRef), certificateKeys(o.ClientCertificateSecretRef))
+		spec := queue.Spec
+		all = append(all, brokerKeys(spec.SecretRef), caKeys(spec.CASecretRef), certificateKeys(spec.ClientCertificateSecretRef))
 		if queue.Type == redelivery.Doctrine {
 			all = append(all, r.roleKeys(r.Spec.SecretRef))
 		}
@@ -80,13 +80,9 @@ func (r Resolver) Keys(roles []*v1alpha1.SecretKeyReference, queues []Queue) map
 	return keys
 }
 
-// SecretNames returns the sorted names of all Secrets that a resource references.
-func SecretNames(spec *v1alpha1.MessagingInboxSpec) []string {
-	var queues []Queue
-	for i := range spec.Transports {
-		queues = append(queues, QueueOf(&spec.Transports[i]))
-	}
-	return slices.Sorted(maps.Keys(Resolver{Spec: spec.Database}.Keys(rolesOf(&spec.Database), queues)))
+// SecretNames returns the sorted names of the Secrets that spec.database references.
+func SecretNames(spec *v1alpha1.DatabaseSpec) []string {
+	return slices.Sorted(maps.Keys(Resolver{Spec: *spec}.Keys(rolesOf(spec), nil)))
 }
 
 // rolesOf returns the Secret references of all database roles. A nil entry stands for spec.SecretRef.

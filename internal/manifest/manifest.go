@@ -171,11 +171,11 @@ func addSecretRefs(spec map[string]any) {
 	add(spec["database"], "environment")
 	transports, _ := spec["transports"].([]any)
 	for _, item := range transports {
-		if t, _ := item.(map[string]any); t["type"] == "redis" || t["type"] == "amqp" {
+		if t, _ := item.(map[string]any); t["type"] == "redis" {
 			// Each transport has its own variable, but queues with equal references count as one. A digest
 			// of the transport's name is distinct and always a valid Secret name. Unlike an index, it also
 			// keeps the lease's scope the same when the transports are reordered.
-			add(t["observe"], fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, t["name"]))))
+			add(t["queue"], fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, t["name"]))))
 		}
 	}
 }

@@ -156,22 +156,22 @@ func TestParse_RejectsInvalidManifests(t *testing.T) {
 			"requires type doctrine, redis",
 		},
 		"observe on sqs": {
-			"  transports: [{name: a, type: sqs, observe: {secretRef: {name: sqs}}}]",
-			"spec.transports[0].observe: Invalid value: only doctrine, redis and amqp transports can be probed: remove observe",
+			"  transports: [{name: a, type: sqs, queue: {secretRef: {name: sqs}}}]",
+			"spec.transports[0].queue: Invalid value: only doctrine, redis and amqp transports can be probed: remove observe",
 		},
 		"observe on beanstalkd": {
-			"  transports: [{name: a, type: beanstalkd, observe: {queue: a}}]", "can be probed: remove observe",
+			"  transports: [{name: a, type: beanstalkd, queue: {name: a}}]", "can be probed: remove observe",
 		},
 		"option of another type": {
 			"  transports: [{name: a, type: amqp, redelivery: {ttr: 90s}}]",
 			"spec.transports[0].redelivery.ttr: Invalid value: requires type beanstalkd",
 		},
 		"URL in place of a Secret's name": {
-			"  transports: [{name: a, type: redis, observe: {secretRef: {name: 'redis://redis/a'}}}]",
-			"observe.secretRef: Invalid value: must refer to a Secret",
+			"  transports: [{name: a, type: redis, queue: {secretRef: {name: 'redis://redis/a'}}}]",
+			"queue.secretRef: Invalid value: must refer to a Secret",
 		},
 		"URL in place of a Secret's key": {
-			"  transports: [{name: a, type: redis, observe: {secretRef: {name: a, key: 'redis://redis/a'}}}]",
+			"  transports: [{name: a, type: redis, queue: {secretRef: {name: a, key: 'redis://redis/a'}}}]",
 			"must refer to a Secret",
 		},
 		"retry service with delay": {

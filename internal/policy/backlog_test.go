@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -52,7 +51,7 @@ func TestBacklogRetention_IsZeroUnlessItExceedsBoundedRequirement(t *testing.T) 
 }
 
 // probedAtNoon returns the observations four minutes after a probe found a message of the given age.
-func probedAtNoon(transport string, age time.Duration, failure *queuestate.Failure) Observations {
+func probedAtNoon(transport string, age time.Duration, failure *queuescan.Failure) Observations {
 	result := seen(transport, queuestate.Observation{Oldest: new(noon.Add(-age))})
 	result.Failure = failure
 	return mergeProbes([]queuestate.Result{result}, nil, nil, noon.Add(4*time.Minute))
@@ -60,7 +59,7 @@ func probedAtNoon(transport string, age time.Duration, failure *queuestate.Failu
 
 func TestWait_EndsAtProbeUnlessUnconfirmed(t *testing.T) {
 	must.Equal(t, probedAtNoon("a", time.Second, nil).wait("a"), time.Second, "confirmed")
-	must.Equal(t, probedAtNoon("a", time.Second, &queuestate.Failure{}).wait("a"), 4*time.Minute+time.Second, "unconfirmed")
+	must.Equal(t, probedAtNoon("a", time.Second, &queuescan.Failure{}).wait("a"), 4*time.Minute+time.Second, "unconfirmed")
 }
 
 func TestBacklog_NeedsProbeButLastsUntilNow(t *testing.T) {

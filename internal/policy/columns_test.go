@@ -14,7 +14,6 @@ import (
 	"k8s.io/client-go/util/jsonpath"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -75,8 +74,8 @@ func recordsOf(names ...string) func(*world) {
 
 // failProbe replaces the spec with one that has a failing probe, and a transport without an inbox.
 func failProbe(w *world) {
-	w.facts.Probes = []queuestate.Result{{Transport: "orders", Failure: &queuestate.Failure{Reason: "NoAnswer"}}}
-	w.change("transports: [{name: orders, type: doctrine, failureTransport: failed, observe: {}}, " +
+	w.facts.Probes = []queuestate.Result{{Transport: "orders", Failure: &queuescan.Failure{Reason: "NoAnswer"}}}
+	w.change("transports: [{name: orders, type: doctrine, failureTransport: failed, queue: {}}, " +
 		"{name: failed, type: doctrine, inbox: false}, {name: mail, type: amqp, inbox: false}]")
 }
 

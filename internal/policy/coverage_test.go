@@ -67,13 +67,13 @@ func TestCoverage_AdvisesToUseUnusedFailureTransport(t *testing.T) {
 
 func TestCoverage_AllowsForParkedCopy(t *testing.T) {
 	const others = "transports: [{name: orders, type: amqp, failureTransport: failed}, " +
-		"{name: failed, type: doctrine, inbox: false, observe: {table: failed}}, "
+		"{name: failed, type: doctrine, inbox: false, queue: {table: failed}}, "
 	for fields, want := range map[string]bool{
-		"name: parked, observe: {table: parked}":                         true,
-		"name: failed_old, observe: {table: parked}":                     true,
-		"name: mails, observe: {queue: mails}":                           false,
-		"name: mails, observe: {table: mails}, failureTransport: failed": false,
-		"name: mails, observe: {table: mails, secretRef: {name: mails}}": false,
+		"name: parked, queue: {table: parked}":                         true,
+		"name: failed_old, queue: {table: parked}":                     true,
+		"name: mails, queue: {name: mails}":                            false,
+		"name: mails, queue: {table: mails}, failureTransport: failed": false,
+		"name: mails, queue: {table: mails, secretRef: {name: mails}}": false,
 	} {
 		condition := coverageOf(declared(t, others+"{type: doctrine, inbox: false, "+fields+"}]"), nil)
 		must.Equal(t, condition.Status, metav1.ConditionFalse, fields)
@@ -88,7 +88,7 @@ func TestUnusedFailureTransports_ListsOnlyIsolatedTransportsWithoutInbox(t *test
 		orders + "{name: failed, type: doctrine}":                                                            nil,
 		orders + "{name: failed, type: sync, inbox: false}":                                                  nil,
 		orders + "{name: reports, type: doctrine, inbox: false}":                                             nil,
-		orders + "{name: failed, type: doctrine, inbox: false, scan: false, observe: {table: backup}}":       nil,
+		orders + "{name: failed, type: doctrine, inbox: false, scan: false, queue: {table: backup}}":         nil,
 		orders + "{name: failed, type: doctrine, inbox: false, failureTransport: orders}":                    nil,
 		"{name: out, type: doctrine}, {name: failed, type: amqp, inbox: false, outbox: out}":                 nil,
 		"{name: orders, type: amqp, failureTransport: failed}, {name: failed, type: doctrine, inbox: false}": nil,

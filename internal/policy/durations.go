@@ -63,7 +63,7 @@ func (r *Resource) PruneAfter() time.Duration {
 
 // deletion describes the records that the resource's runs would delete if the table had no lease.
 func (r *Resource) deletion() lease.Deletion {
-	age := r.atLeastPrevious(max(Period(&r.Spec), r.requiredByBacklog))
+	age := r.atLeastPrevious(Period(&r.Spec))
 	if required := r.State.Required; required != nil {
 		age = max(age, *required)
 	}

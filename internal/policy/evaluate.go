@@ -37,8 +37,6 @@ type Decision struct {
 	// EndedRuns are the runs that this decision adds to the status, for the caller to log.
 	EndedRuns []EndedRun
 
-	// Observations are the probe results, completed from the earlier status.
-	Observations Observations
 	// Lease is the id of the resource's lease.
 	Lease string
 	// Renewal configures the renewal step of a run.
@@ -91,7 +89,6 @@ func Evaluate(inbox *v1alpha1.MessagingInbox, facts *Facts, now time.Time) *Deci
 		businessKeysEnforced(&e.Spec, facts.BusinessKeys),
 		e.recordsProtected(),
 		coverageComplete(&e.Spec, e.coverage()),
-		transportsObserved(&e.Spec, e.Observations),
 	)
 	e.MayRenew = e.mayRenew()
 	e.MayDelete = e.mayDelete()
@@ -164,7 +161,6 @@ func newEvaluation(inbox *v1alpha1.MessagingInbox, facts *Facts, now time.Time) 
 		e.clock = now.Add(ahead)
 		e.earliest = now.Add(min(ahead, 0))
 	}
-	e.Observations = mergeProbes(facts.Probes, e.Status.Transports, e.State.Brokers, now)
 	e.History = e.acknowledge(facts.Records.History)
 	if e.connected { // requires the database's clock
 		e.expireHolds(e.earliest)

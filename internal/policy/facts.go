@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
@@ -18,11 +17,8 @@ type Facts struct {
 	// ManifestFile is the file of a standalone manifest, as the user named it. It may be empty.
 	ManifestFile string
 	Database     DatabaseFacts
-	// Probes must have one result per observed transport, even before its first probe. The stored settings
-	// of any other broker are dropped.
-	Probes  []queuestate.Result
-	Leases  LeaseFacts
-	Records RecordFacts
+	Leases       LeaseFacts
+	Records      RecordFacts
 	// PruningRole, Handlers and BusinessKeys are the checks of the spec's optional declarations.
 	PruningRole  RoleFacts
 	Handlers     []HandlerFacts

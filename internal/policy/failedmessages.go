@@ -11,7 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
@@ -41,13 +41,13 @@ func failedMessagesMayWait(spec *v1alpha1.MessagingInboxSpec, scan *v1alpha1.Sca
 	workTables := map[string]string{} // by queue name, which another table can use too
 	for i := range spec.Transports {
 		t := &spec.Transports[i]
-		named := t.Type == v1alpha1.TransportDoctrine && t.Observe != nil && t.Observe.Queue != ""
+		named := t.Type == v1alpha1.TransportDoctrine && t.Queue != nil && t.Queue.Name != ""
 		if named && isInScannedTable(spec, t) && !slices.Contains(failureTransports, string(t.Name)) {
-			workTables[t.Observe.Queue] = doctrineTable(t)
+			workTables[t.Queue.Name] = doctrineTable(t)
 		}
 	}
 	return slices.ContainsFunc(scan.Queues, func(q v1alpha1.ScannedQueue) bool {
-		table := queuestate.ParseSource(q.Source).Name
+		table := dsn.ParseSource(q.Source).Name
 		work, named := workTables[q.Queue]
 		return q.Messages > q.WithoutID && (!named || !strings.HasSuffix("."+table, "."+work))
 	})

@@ -24,7 +24,7 @@ func (e *evaluation) updateLease() {
 	}
 	if retention.Lease != e.Lease && !e.ownsManifestLease() {
 		retention.Lease = leases.ID
-		e.inheritLease(*leases.Found, e.Observations)
+		e.inheritLease(*leases.Found)
 	}
 	e.ReleaseLease = e.acknowledgedLease(*leases.Current)
 }
@@ -37,7 +37,7 @@ func (e *evaluation) borrowsManagerLease() bool { return e.facts.Standalone && e
 
 // claim returns what the resource's lease should state now.
 func (e *evaluation) claim() lease.Claim {
-	claim := e.leaseClaim(e.Renewal, e.Observations)
+	claim := e.leaseClaim(e.Renewal)
 	claim.Standalone = e.ownsManifestLease()
 	// Only the manager knows when the retention in its lease may be lowered.
 	if e.borrowsManagerLease() {
@@ -77,7 +77,7 @@ func leaseID(inbox *v1alpha1.MessagingInbox) string {
 
 // leaseClaim returns the contents of the resource's lease. A suspended resource has a lease too,
 // because its messages can still be redelivered.
-func (r *Resource) leaseClaim(renewal RenewalPlan, observations Observations) lease.Claim {
+func (r *Resource) leaseClaim(renewal RenewalPlan) lease.Claim {
 	claim := lease.Claim{
 		ID:         leaseID(r.MessagingInbox),
 		Transports: CoveredTransports(&r.Spec),
@@ -86,20 +86,20 @@ func (r *Resource) leaseClaim(renewal RenewalPlan, observations Observations) le
 		Lost:       r.State.LastLoss,
 		// A provisional claim does not shorten the stored lease. After status.workingState was lost
 		// (Reset), that lease may be the only record of a longer retention.
-		Provisional: !observations.Complete() || r.State.Reset != nil,
+		Provisional: r.State.Reset != nil,
 	}
 	if r.State.Required != nil {
 		// A scan cannot renew the record of a message whose id it cannot read. Such a record relies on
 		// Policy.Declared, the retention derived from maxAge, so the lease must cover that too.
-		claim.Retention = r.atLeastPrevious(max(*r.State.Required, r.requiredByBacklog, renewal.Policy.Declared))
+		claim.Retention = r.atLeastPrevious(max(*r.State.Required, renewal.Policy.Declared))
 	}
 	return claim
 }
 
 // inheritLease treats the lease of a deleted resource with the same name like an earlier version of
 // the spec: a longer retention stays in force for a while, and an unbounded one is dropped.
-func (r *Resource) inheritLease(leases lease.Set, observations Observations) {
-	claim := r.leaseClaim(planRenewal(&r.Spec, observations, nil), observations)
+func (r *Resource) inheritLease(leases lease.Set) {
+	claim := r.leaseClaim(planRenewal(&r.Spec, r.State.QueueTables, nil))
 	inherited := leases.Retention(claim.ID)
 	if inherited > 0 && (claim.Retention == lease.Unbounded || inherited > redelivery.RoundUp(claim.Retention)) {
 		r.State.Previous = r.State.Previous.extended(inherited, leases.Now)

@@ -26,18 +26,13 @@ func (r *Resource) ProtectedAge() time.Duration {
 	}
 }
 
-// lossUntil returns when the last message of a loss can be redelivered without a manual retry. A
-// backlog postpones that, as when the workers fail for lack of the table. It returns nil if the window
-// is unbounded.
+// lossUntil returns when the last message of a loss can be redelivered without a manual retry. It
+// returns nil if the window is unbounded.
 func (r *Resource) lossUntil(f warningEvidence) *metav1.Time {
 	if r.State.Required == nil {
 		return nil
 	}
-	var overdue time.Duration
-	for _, w := range overdueWaits(&r.Spec, f.Observations) {
-		overdue = max(overdue, wholeHours(w.wait-w.limit))
-	}
-	return wholeSeconds(f.History.Lost.Until(r.State.Previous.atLeast(*r.State.Required)).Add(overdue + time.Second - 1))
+	return wholeSeconds(f.History.Lost.Until(r.State.Previous.atLeast(*r.State.Required)).Add(time.Second - 1))
 }
 
 // recordsLost warns about missing records. Pruning goes on, because it deletes only older records.
@@ -102,7 +97,11 @@ func (r *Resource) soleQueueTable() *v1alpha1.Transport {
 	if r.State.Required == nil || earlierSpecApplies || !Requirement(&r.Spec).Scans.OneSnapshot {
 		return nil
 	}
-	return ScannedTransports(&r.Spec)[0]
+	transport := ScannedTransports(&r.Spec)[0]
+	if hasOwnURL(transport) {
+		return nil // The manager connects only to the databases of spec.database.
+	}
+	return transport
 }
 
 // heldRecords reports whether the table, when last sampled, held protected records that have not

@@ -91,7 +91,7 @@ func TestSoleQueueTable_OnlyIfNoMessageCanBeElsewhere(t *testing.T) {
 	must.Equal(t, observed(declared(t, doctrineOnly), Observations{}).soleQueueTable().Name, "failed")
 	for name, change := range map[string]func(*Resource){
 		"broker":       func(r *Resource) { r.Spec.Transports[0].Type = v1alpha1.TransportAMQP },
-		"second table": func(r *Resource) { r.Spec.Transports[0].Observe = &v1alpha1.ObserveSpec{Table: "other"} },
+		"second table": func(r *Resource) { r.Spec.Transports[0].Queue = &v1alpha1.QueueSpec{Table: "other"} },
 		"replay": func(r *Resource) {
 			r.Spec.Transports[0].Redelivery = &v1alpha1.TransportRedelivery{ReplayWindow: r.Spec.Redelivery.MaxDowntime}
 		},

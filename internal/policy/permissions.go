@@ -44,9 +44,8 @@ func (e *evaluation) deletionIsHeld() bool {
 	return deletionHold(e.Status.Warnings) != nil || e.pruning.blockedByLeases()
 }
 
-// mustWait reports whether a permitted run cannot start yet. Runs never overlap, and after a restart the
-// first probes may still raise the required retention. Both trigger a reconcile when they finish.
-func (e *evaluation) mustWait() bool { return e.State.PruneJobs.Active() || !e.Observations.Complete() }
+// mustWait reports whether a permitted run cannot start yet. Runs never overlap.
+func (e *evaluation) mustWait() bool { return e.State.PruneJobs.Active() }
 
 // mustStop reports whether an active run is no longer known to be safe, or its configuration is out of date.
 // Trouble with the connection, the table or a privilege is no reason: the run checks those itself.

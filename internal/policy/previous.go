@@ -111,18 +111,9 @@ func (c requirementChange) dropsRetention() bool {
 
 // updateRequirement records the windows of the transports and the retention that they require.
 func (e *evaluation) updateRequirement() {
-	requirement, _ := ObservedRequirement(&e.Spec, e.Observations)
+	requirement := Requirement(&e.Spec)
 	e.setRequirement(requirement, e.clock)
-	e.setTransports(requirement, e.Observations)
-}
-
-// setTransports records the windows and the probe results of the transports. setRequirement must be
-// called first.
-func (r *Resource) setTransports(requirement redelivery.Requirement, observations Observations) {
-	r.Status.Transports = transportStatuses(requirement)
-	r.State.Brokers = observations.Settings
-	addObservations(r.Status.Transports, observations)
-	r.requiredByBacklog = r.backlogRetention(observations)
+	e.Status.Transports = transportStatuses(requirement, LastRecords(e.Status.Transports))
 }
 
 // setRequirement records the required retention in the state and the status, and carries over a

@@ -10,8 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/broker/probe"
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
+	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/must"
 )
@@ -96,7 +95,7 @@ func TestObservation_RaisesShortDeclaredWindow(t *testing.T) {
 // them.
 func TestObservation_DeadLettersRequireReplayWindow(t *testing.T) {
 	keeps := []queuestate.Result{seen("a", queuestate.Observation{Settings: queuestate.Settings{KeepsHandled: true}})}
-	down := []queuestate.Result{{Transport: "a", Failure: &queuestate.Failure{}, At: noon}}
+	down := []queuestate.Result{{Transport: "a", Failure: &queuescan.Failure{}, At: noon}}
 	evaluate := func(options string, results []queuestate.Result,
 		earlier map[string]*ObservedSettings) (metav1.Condition, map[string]*ObservedSettings) {
 		spec := declared(t, "transports: [{name: a, type: amqp, redelivery: {"+options+"}}]")
@@ -137,14 +136,14 @@ func TestObservation_UsesDSNOfUnreachableBroker(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			down := queuestate.Result{
-				Transport: "a", Declared: test.dsn, Failure: &queuestate.Failure{Reason: probe.ReasonUnreachable}, At: noon,
+				Transport: "a", Declared: test.dsn, Failure: &queuescan.Failure{Reason: queuescan.ReasonUnreachable}, At: noon,
 			}
 			requirement, _ := ObservedRequirement(withSettings(t, test.kind, test.declared),
 				mergeProbes([]queuestate.Result{down}, nil, map[string]*ObservedSettings{"a": test.last}, noon))
 			must.Equal(t, requirement.Required, Requirement(withSettings(t, test.kind, test.sameAs)).Required)
 		})
 	}
-	down := []queuestate.Result{{Transport: "a", Settings: queuestate.Settings{KeepsHandled: true}, Failure: &queuestate.Failure{}, At: noon}}
+	down := []queuestate.Result{{Transport: "a", Settings: queuestate.Settings{KeepsHandled: true}, Failure: &queuescan.Failure{}, At: noon}}
 	if settings := mergeProbes(down, nil, nil, noon).Settings["a"]; settings == nil || !settings.KeepsHandled {
 		t.Errorf("messages that the broker keeps are forgotten: %+v", settings)
 	}
@@ -152,11 +151,11 @@ func TestObservation_UsesDSNOfUnreachableBroker(t *testing.T) {
 
 func TestObservation_PersistsWhileBrokerIsUnreachable(t *testing.T) {
 	spec := declared(t,
-		"transports: [{name: a, type: amqp, redelivery: {consumerTimeout: 30s}, observe: {secretRef: {name: amqp}}}]")
+		"transports: [{name: a, type: amqp, redelivery: {consumerTimeout: 30s}, queue: {secretRef: {name: amqp}}}]")
 	earlier := map[string]*ObservedSettings{
 		"a": {ConsumerTimeout: &metav1.Duration{Duration: 4 * time.Hour}},
 	}
-	down := queuestate.Result{Transport: "a", Failure: &queuestate.Failure{Reason: probe.ReasonUnreachable, Message: "down"}, At: noon}
+	down := queuestate.Result{Transport: "a", Failure: &queuescan.Failure{Reason: queuescan.ReasonUnreachable, Message: "down"}, At: noon}
 	observations := mergeProbes([]queuestate.Result{down}, nil, earlier, noon)
 	if requirement, _ := ObservedRequirement(spec, observations); requirement.Windows[0].Terms[1].Origin != redelivery.OriginObserved {
 		t.Errorf("terms %+v", requirement.Windows[0].Terms)
@@ -169,7 +168,7 @@ func TestObservation_PersistsWhileBrokerIsUnreachable(t *testing.T) {
 func TestObservation_MarksResultOfEarlierProbe(t *testing.T) {
 	spec := declared(t, "transports: [{name: a, type: redis}]")
 	result := seen("a", queuestate.Observation{Pending: 1, Oldest: of(noon.Add(-100 * time.Hour))})
-	for _, result.Failure = range []*queuestate.Failure{nil, {}} {
+	for _, result.Failure = range []*queuescan.Failure{nil, {}} {
 		observations := mergeProbes([]queuestate.Result{result}, nil, nil, noon)
 		text := observed(spec, observations).backlog(observations).Message
 		must.Equal(t, strings.Contains(text, "as of an earlier probe"), result.Failure != nil, text)
@@ -223,7 +222,7 @@ func TestObservation_BacklogRaisesWindow(t *testing.T) {
 			var earlier []v1alpha1.TransportStatus
 			// If a later probe cannot read the age or fails, the wait is restored from the status.
 			blind, down := seen("a", queuestate.Observation{Pending: 1, AgeUnknown: true}),
-				queuestate.Result{Transport: "a", Failure: &queuestate.Failure{}, At: noon}
+				queuestate.Result{Transport: "a", Failure: &queuescan.Failure{}, At: noon}
 			for _, results := range [][]queuestate.Result{waits, {blind}, {down}, {{Transport: "a"}}} {
 				observations := mergeProbes(results, earlier, nil, noon)
 				requirement := require(spec, backloggedTransports(spec, observations))
@@ -246,7 +245,7 @@ func TestObservation_BacklogRaisesWindow(t *testing.T) {
 
 // A client must be able to recompute the operator's windows from the resource alone.
 func TestObservation_StatusReproducesWindows(t *testing.T) {
-	spec := declared(t, "transports: [{name: a, type: amqp, observe: {secretRef: {name: s, key: k}}}, {name: b, type: amqp}]")
+	spec := declared(t, "transports: [{name: a, type: amqp, queue: {secretRef: {name: s, key: k}}}, {name: b, type: amqp}]")
 	observations := mergeProbes(
 		[]queuestate.Result{
 			seen("a",
@@ -302,7 +301,7 @@ func TestObservation_ContradictionPersistsUntilRefuted(t *testing.T) {
 	spec := declared(t, `retention: {period: 1000h, applicationPeriod: 1000h}
   transports:
   - {name: a, type: amqp, failureTransport: failed}
-  - {name: failed, type: amqp, inbox: false, redelivery: {maxAge: 336h}, observe: {secretRef: {name: failed}}}`)
+  - {name: failed, type: amqp, inbox: false, redelivery: {maxAge: 336h}, queue: {secretRef: {name: failed}}}`)
 	var statuses []v1alpha1.TransportStatus
 	const unconfirmed = "(as of an earlier probe)"
 	for _, step := range []struct {
@@ -316,7 +315,7 @@ func TestObservation_ContradictionPersistsUntilRefuted(t *testing.T) {
 		},
 		{"no age", seen("failed", queuestate.Observation{Pending: 1, AgeUnknown: true}), metav1.ConditionFalse},
 		{
-			"nothing, since the broker is down", queuestate.Result{Transport: "failed", Failure: &queuestate.Failure{}, At: noon},
+			"nothing, since the broker is down", queuestate.Result{Transport: "failed", Failure: &queuescan.Failure{}, At: noon},
 			metav1.ConditionFalse,
 		},
 		{"nothing yet, since the operator restarted", queuestate.Result{Transport: "failed"}, metav1.ConditionFalse},
@@ -336,7 +335,7 @@ func TestObservation_ContradictionPersistsUntilRefuted(t *testing.T) {
 
 // A window raised by a broker setting must not be mistaken for an observed wait.
 func TestObservation_RaisedWindowPersistsWithoutProbe(t *testing.T) {
-	spec := declared(t, "transports: [{name: a, type: amqp, redelivery: {window: 1h}, observe: {secretRef: {name: s}}}]")
+	spec := declared(t, "transports: [{name: a, type: amqp, redelivery: {window: 1h}, queue: {secretRef: {name: s}}}]")
 	observations := mergeProbes(
 		[]queuestate.Result{seen("a", queuestate.Observation{Settings: queuestate.Settings{ConsumerTimeout: of(3*time.Hour + time.Second)}})},
 		nil, nil, noon)
@@ -350,9 +349,9 @@ func TestObservation_RaisedWindowPersistsWithoutProbe(t *testing.T) {
 }
 
 func TestTransportsObserved_ReportsProbeResults(t *testing.T) {
-	const probed = "transports: [{name: a, type: redis, observe: {secretRef: {name: redis}}}, {name: b, type: " +
-		"amqp, observe: {secretRef: {name: rabbit}}}]"
-	failure := queuestate.Result{Transport: "b", Failure: &queuestate.Failure{Reason: probe.ReasonNoAnswer, Message: "timed out"}}
+	const probed = "transports: [{name: a, type: redis, queue: {secretRef: {name: redis}}}, {name: b, type: " +
+		"amqp, queue: {secretRef: {name: rabbit}}}]"
+	failure := queuestate.Result{Transport: "b", Failure: &queuescan.Failure{Reason: queuescan.ReasonNoAnswer, Message: "timed out"}}
 	for name, test := range map[string]struct {
 		spec    string
 		results []queuestate.Result

@@ -33,7 +33,6 @@ var (
 		v1alpha1.ConditionPruningHealthy,
 		v1alpha1.ConditionRecordsRenewed,
 		v1alpha1.ConditionCoverageComplete,
-		v1alpha1.ConditionTransportsObserved,
 	}
 )
 

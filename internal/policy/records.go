@@ -10,7 +10,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
@@ -26,7 +25,7 @@ func (e *evaluation) updateTransports() {
 	if found == nil {
 		return
 	}
-	saveLastRecords(&e.Spec, e.Status.Transports, found.LastRecords, e.Observations)
+	saveLastRecords(e.Status.Transports, found.LastRecords)
 	if e.facts.Database.Schema.Usable() {
 		e.recordUnusedTransports(e.clock)
 	}
@@ -83,23 +82,8 @@ func LastRecords(statuses []v1alpha1.TransportStatus) map[string]time.Time {
 	return last
 }
 
-// saveLastRecords stores the times of the newest records in the statuses. waitForWorkers measures a
-// worker outage from that time, so the old time is kept until the outage's backlog is drained.
-// Otherwise the first record of a restarted worker would hide how long the other messages have
-// waited.
-func saveLastRecords(
-	spec *v1alpha1.MessagingInboxSpec, statuses []v1alpha1.TransportStatus, found map[string]time.Time,
-	observations Observations,
-) {
-	fresh := map[string]time.Time{}
-	for i := range spec.Transports {
-		name := string(spec.Transports[i].Name)
-		kind := redelivery.Type(spec.Transports[i].Type)
-		waits := queuestate.AgesFromPublish(kind) && observations.waitForWorkers(name, kind) > 0
-		if at, seen := found[name]; seen && !waits {
-			fresh[name] = at
-		}
-	}
+// saveLastRecords stores the times of the newest records in the statuses.
+func saveLastRecords(statuses []v1alpha1.TransportStatus, fresh map[string]time.Time) {
 	// If one time is due, all are saved, so that the status changes only once.
 	due := slices.ContainsFunc(statuses, func(status v1alpha1.TransportStatus) bool {
 		at, seen := fresh[status.Name]
@@ -118,29 +102,6 @@ func saveLastRecords(
 // lastRecordLags reports whether the stored time, which may be nil, must be updated to the newest record.
 func lastRecordLags(stored *metav1.Time, newest time.Time) bool {
 	return stored == nil || newest.Sub(stored.Time) >= lastRecordInterval
-}
-
-// stallThreshold is how long a transport must have no new record before its workers count as
-// stalled. It allows for lastRecord lagging by lastRecordInterval.
-const stallThreshold = 2 * lastRecordInterval
-
-// waitForWorkers returns how long the oldest due message has waited for a worker. If the broker
-// measures age from the first publish, the age may include an intended delay, so only the time
-// since the transport's last record counts.
-func (o Observations) waitForWorkers(name string, kind redelivery.Type) time.Duration {
-	wait := o.wait(name)
-	if !queuestate.AgesFromPublish(kind) {
-		return wait
-	}
-	last, recorded := o.LastRecords[name]
-	if !recorded {
-		return 0
-	}
-	wait = min(wait, o.waitedUntil(name).Sub(last))
-	if wait < stallThreshold {
-		return 0
-	}
-	return wait
 }
 
 // neverRecorded describes the transports that should have records but never had any, or returns "".

@@ -10,7 +10,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/test/support/must"
 )
@@ -100,7 +99,7 @@ func TestLastRecords_UpdateHourly(t *testing.T) {
 // table.
 func TestObservation_StalledRabbitMQWorkersRaiseWindow(t *testing.T) {
 	const day = 24 * time.Hour
-	spec := declared(t, "transports: [{name: a, type: amqp, observe: {secretRef: {name: s, key: k}}}]")
+	spec := declared(t, "transports: [{name: a, type: amqp, queue: {secretRef: {name: s, key: k}}}]")
 	var statuses []v1alpha1.TransportStatus
 	for _, step := range []struct {
 		what           string

@@ -53,11 +53,11 @@ type RenewalPlan struct {
 
 // planRenewal derives the renewal settings from the spec, the observed broker settings and the age at
 // which records were seen to be deleted. history may be nil.
-func planRenewal(spec *v1alpha1.MessagingInboxSpec, observations Observations, history *lossdetect.History) RenewalPlan {
-	if !Renews(spec, observations.QueueTables) {
+func planRenewal(spec *v1alpha1.MessagingInboxSpec, queueTables int, history *lossdetect.History) RenewalPlan {
+	if !Renews(spec, queueTables) {
 		return RenewalPlan{}
 	}
-	transports := backloggedTransports(spec, observations)
+	transports := declaredTransports(spec)
 	margin := spec.Retention.GetMarginPercent()
 	requirement := require(spec, transports)
 	scanned := ScannedTransports(spec)
@@ -75,7 +75,7 @@ func planRenewal(spec *v1alpha1.MessagingInboxSpec, observations Observations, h
 		application = min(application, history.EarlyPurge.Age)
 	}
 	// A second table shortens the deadline. The safe cutoff does not rely on this: a run counts the tables itself.
-	if separate := plan.Policy.WithoutSnapshot(); observations.QueueTables > 1 && hasDeadline(separate, application) {
+	if separate := plan.Policy.WithoutSnapshot(); queueTables > 1 && hasDeadline(separate, application) {
 		plan.Policy = separate
 	}
 	if hasDeadline(plan.Policy, application) {
@@ -100,7 +100,7 @@ func planRenewal(spec *v1alpha1.MessagingInboxSpec, observations Observations, h
 // updateRenewal plans the renewal and copies the scan state from the lease. The last known state stays
 // while the leases cannot be read.
 func (e *evaluation) updateRenewal() {
-	e.Renewal = planRenewal(&e.Spec, e.Observations, e.History)
+	e.Renewal = planRenewal(&e.Spec, e.State.QueueTables, e.History)
 	leases := e.facts.Leases.Current
 	if e.Renewal.Scope == "" {
 		e.Status.Renewal = nil

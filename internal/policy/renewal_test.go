@@ -44,7 +44,7 @@ func TestRetentionSafe_NeedsMaxAgeOnlyWithoutScan(t *testing.T) {
 	for name, test := range map[string]struct{ spec, reason, message string }{
 		"doctrine":              {withFailureQueue("type: doctrine"), safe, ""},
 		"renewal off":           {withFailureQueue("type: doctrine, scan: false"), unbounded, "maxAge"},
-		"redis with URL":        {withFailureQueue("type: redis, observe: {secretRef: {name: redis}}"), safe, ""},
+		"redis with URL":        {withFailureQueue("type: redis, queue: {secretRef: {name: redis}}"), safe, ""},
 		"redis without URL":     {withFailureQueue("type: redis"), unbounded, "maxAge"},
 		"amqp":                  {withFailureQueue("type: amqp, redelivery: {maxAge: 48h}"), safe, "declared but not verified"},
 		"rare schedule":         {withFailureQueue("type: doctrine") + "pruning: {schedule: '@weekly'}", tooShort, DefaultSchedule},
@@ -116,9 +116,9 @@ func TestRenewalStatus_OmitsEndedHold(t *testing.T) {
 func TestRequirement_HasOneSnapshotOnlyForOneTable(t *testing.T) {
 	for spec, want := range map[string]bool{
 		withFailureQueue("type: doctrine"):                                         true,
-		withFailureQueue("type: doctrine, observe: {queue: failed}"):               true,
-		withFailureQueue("type: doctrine, observe: {table: failed_messages}"):      false,
-		withFailureQueue("type: doctrine, observe: {secretRef: {name: db}}"):       false,
+		withFailureQueue("type: doctrine, queue: {name: failed}"):                  true,
+		withFailureQueue("type: doctrine, queue: {table: failed_messages}"):        false,
+		withFailureQueue("type: doctrine, queue: {secretRef: {name: db}}"):         false,
 		withFailureQueue("type: doctrine, redelivery: {replayWindow: 1h}"):         false,
 		withFailureQueue("type: doctrine}, {name: mail, type: amqp, inbox: false"): false,
 	} {

@@ -3,7 +3,6 @@ package policy
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -34,8 +33,8 @@ func RetentionSafe(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Req
 		return isFalse(conditionType, v1alpha1.ReasonTooShort, "%s, so records expire immediately. Set a longer period.", period)
 	case len(requirement.Undeclared) > 0:
 		return isFalse(conditionType, v1alpha1.ReasonUnbounded,
-			"Nothing limits how late a message can be redelivered, so no retention is safe. Declare %s.%s%s",
-			joinNames(requirement.Undeclared), scanHint(spec, requirement), replayWindowHint(requirement))
+			"Nothing limits how late a message can be redelivered, so no retention is safe. Declare %s.%s",
+			joinNames(requirement.Undeclared), scanHint(spec, requirement))
 	case !bounded:
 		return isFalse(conditionType, v1alpha1.ReasonUnbounded,
 			"The window of transport %s exceeds 292 years. Correct its redelivery settings.", requirement.Deciding)
@@ -56,13 +55,9 @@ func RetentionSafe(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Req
 
 // retentionSafe extends RetentionSafe with the brokers' observed settings and a lowered applicationPeriod.
 func (e *evaluation) retentionSafe() metav1.Condition {
-	requirement, overrides := ObservedRequirement(&e.Spec, e.Observations)
-	safe := RetentionSafe(&e.Spec, requirement)
+	safe := RetentionSafe(&e.Spec, Requirement(&e.Spec))
 	if lowered := e.checkApplicationPeriod(); lowered != nil && safe.Status == metav1.ConditionTrue {
 		return *lowered
-	}
-	if len(overrides) > 0 {
-		safe = condition(safe.Type, safe.Status, safe.Reason, "%s Observed: %s.", safe.Message, joinNames(overrides))
 	}
 	if safe.Status == metav1.ConditionTrue {
 		safe = withNotes(safe, e.longDefaultNote())
@@ -118,17 +113,7 @@ func scanHint(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirem
 		t := &spec.Transports[i]
 		maxAge := fmt.Sprintf("spec.transports[%s].redelivery.maxAge", t.Name)
 		if kind, found := scannedKindOf(t); found && kind.needsURL && slices.Contains(requirement.Undeclared, maxAge) {
-			return fmt.Sprintf(" Or add observe to transport %s: its queue is then scanned, and needs no maxAge.", t.Name)
-		}
-	}
-	return ""
-}
-
-// replayWindowHint explains why replayWindow is required, if it is among the undeclared fields.
-func replayWindowHint(requirement redelivery.Requirement) string {
-	for _, field := range requirement.Undeclared {
-		if strings.HasSuffix(field, redelivery.ReplayWindowField) {
-			return " The broker keeps messages that may have been handled; use 0s if they are never replayed."
+			return fmt.Sprintf(" Or add queue to transport %s: its queue is then scanned, and needs no maxAge.", t.Name)
 		}
 	}
 	return ""

@@ -15,13 +15,13 @@ type scannedKind struct {
 	// needsURL is true if the queue cannot be reached through the inbox's connection.
 	needsURL bool
 	// source names what one scan reads, such as a table with all its queues.
-	source func(*v1alpha1.ObserveSpec) string
+	source func(*v1alpha1.QueueSpec) string
 }
 
 // scannedKinds must have the same types as package queuescan.
 var scannedKinds = redelivery.Registry[scannedKind]{
-	redelivery.Doctrine: {source: func(o *v1alpha1.ObserveSpec) string { return cmp.Or(string(o.Table), "messenger_messages") }},
-	redelivery.Redis:    {needsURL: true, source: func(o *v1alpha1.ObserveSpec) string { return o.Queue }},
+	redelivery.Doctrine: {source: func(o *v1alpha1.QueueSpec) string { return cmp.Or(string(o.Table), "messenger_messages") }},
+	redelivery.Redis:    {needsURL: true, source: func(o *v1alpha1.QueueSpec) string { return o.Name }},
 }
 
 // ScannedTypes returns the transport types that can be scanned, in alphabetical order.
@@ -39,14 +39,14 @@ func canScan(t *v1alpha1.Transport) bool {
 }
 
 // hasOwnURL reports whether the transport is reached through a Secret, not the inbox's connection.
-func hasOwnURL(t *v1alpha1.Transport) bool { return t.Observe != nil && t.Observe.SecretRef != nil }
+func hasOwnURL(t *v1alpha1.Transport) bool { return t.Queue != nil && t.Queue.SecretRef != nil }
 
 // queueLocation returns a key that is equal for transports that the spec places in the same table or
 // stream. canScan must be true for the transport.
 func queueLocation(t *v1alpha1.Transport) string {
-	observe := cmp.Or(t.Observe, &v1alpha1.ObserveSpec{})
-	url := cmp.Or(observe.SecretRef, &v1alpha1.SecretKeyReference{})
-	source := scannedKinds[redelivery.Type(t.Type)].source(observe)
+	queue := cmp.Or(t.Queue, &v1alpha1.QueueSpec{})
+	url := cmp.Or(queue.SecretRef, &v1alpha1.SecretKeyReference{})
+	source := scannedKinds[redelivery.Type(t.Type)].source(queue)
 	return fmt.Sprintf("%q", []string{string(t.Type), url.Name, cmp.Or(url.Key, "url"), source})
 }
 
@@ -101,7 +101,7 @@ func sameQueue(scanned, other *v1alpha1.Transport) bool {
 		return false
 	}
 	queue := func(t *v1alpha1.Transport) string {
-		return cmp.Or(cmp.Or(t.Observe, &v1alpha1.ObserveSpec{}).Queue, "default")
+		return cmp.Or(cmp.Or(t.Queue, &v1alpha1.QueueSpec{}).Name, "default")
 	}
 	return queue(scanned) == queue(other)
 }
@@ -122,7 +122,7 @@ func CountQueueTables(spec *v1alpha1.MessagingInboxSpec, schema string, found []
 
 // doctrineTable returns the table that the spec assigns to a Doctrine transport.
 func doctrineTable(t *v1alpha1.Transport) string {
-	return scannedKinds[redelivery.Doctrine].source(cmp.Or(t.Observe, &v1alpha1.ObserveSpec{}))
+	return scannedKinds[redelivery.Doctrine].source(cmp.Or(t.Queue, &v1alpha1.QueueSpec{}))
 }
 
 // DoctrineTables returns the tables of the Doctrine transports on the inbox's connection, as SCHEMA.NAME.
@@ -149,7 +149,7 @@ func DoctrineTables(spec *v1alpha1.MessagingInboxSpec, schema string) (excluded,
 	return excluded, work
 }
 
-// NamedTables returns the values of observe.table on the inbox's connection, as written. Runs scan these
+// NamedTables returns the values of queue.table on the inbox's connection, as written. Runs scan these
 // tables in any schema. It omits transports with scan: false, and the tables of ScannedTransports.
 func NamedTables(spec *v1alpha1.MessagingInboxSpec) (names []string) {
 	for i := range spec.Transports {
@@ -161,7 +161,7 @@ func NamedTables(spec *v1alpha1.MessagingInboxSpec) (names []string) {
 		if !canScan(t) || isInScannedTable(spec, t) {
 			continue
 		}
-		name := string(t.Observe.Table)
+		name := string(t.Queue.Table)
 		if !slices.Contains(names, name) {
 			names = append(names, name)
 		}
@@ -170,7 +170,7 @@ func NamedTables(spec *v1alpha1.MessagingInboxSpec) (names []string) {
 }
 
 func namesTable(t *v1alpha1.Transport) bool {
-	return t.Type == v1alpha1.TransportDoctrine && t.Observe != nil && t.Observe.Table != ""
+	return t.Type == v1alpha1.TransportDoctrine && t.Queue != nil && t.Queue.Table != ""
 }
 
 // OnlyExcludesTable reports whether a transport is declared only to keep scans away from a table, such as a
@@ -189,7 +189,6 @@ func (e *evaluation) updateQueueTables() {
 	if found := e.facts.Database.Schema.QueueTables; found != nil {
 		e.State.QueueTables = CountQueueTables(&e.Spec, e.SchemaName, *found)
 	}
-	e.Observations.QueueTables = e.State.QueueTables
 }
 
 // isInScannedTable reports whether runs renew the records of the transport's waiting messages. A scan

@@ -37,7 +37,7 @@ func TestEvaluate_RenewsFromFoundTablesWithoutDeclaredQueue(t *testing.T) {
 
 func TestEvaluate_NeitherScansNorProbesExcludedTable(t *testing.T) {
 	w := newWorld(t, "transports: [{name: orders, type: amqp}, "+
-		"{name: backup, type: doctrine, inbox: false, scan: false, observe: {table: backup}}]").findTables("public.backup")
+		"{name: backup, type: doctrine, inbox: false, scan: false, queue: {table: backup}}]").findTables("public.backup")
 	must.Equal(t, w.answers(), "delete ready")
 	must.Equal(t, conditionOf(w.Decision, v1alpha1.ConditionTransportsObserved).Status, "")
 	must.Equal(t, unprotectedTransports(&w.Spec), "", "a backup copy is no gap in the coverage")
@@ -45,7 +45,7 @@ func TestEvaluate_NeitherScansNorProbesExcludedTable(t *testing.T) {
 
 func TestDoctrineTables_IgnoresTransportInAnotherDatabase(t *testing.T) {
 	excluded, _ := DoctrineTables(declared(t, "transports: [{name: orders, type: amqp}, "+
-		"{name: legacy, type: doctrine, scan: false, observe: {secretRef: {name: legacy}}}]"), "public")
+		"{name: legacy, type: doctrine, scan: false, queue: {secretRef: {name: legacy}}}]"), "public")
 	must.Equal(t, len(excluded), 0, "excluded tables")
 }
 
@@ -65,16 +65,16 @@ func TestFailedMessagesMayWait_DistinguishesQueuesByTable(t *testing.T) {
 }
 
 func TestOnlyExcludesTable_NeedsUnscannedDoctrineTableWithoutMessages(t *testing.T) {
-	const orders, backup = "{name: orders, type: amqp}", "type: doctrine, inbox: false, scan: false, observe: {table: backup}"
+	const orders, backup = "{name: orders, type: amqp}", "type: doctrine, inbox: false, scan: false, queue: {table: backup}"
 	for name, test := range map[string]struct {
 		fields, other string
 		want          bool
 	}{
 		"backup copy":            {backup, orders, true},
-		"scanned":                {"type: doctrine, inbox: false, observe: {table: backup}", orders, false},
+		"scanned":                {"type: doctrine, inbox: false, queue: {table: backup}", orders, false},
 		"not observed":           {"type: doctrine, inbox: false, scan: false", orders, false},
-		"no table":               {"type: doctrine, inbox: false, scan: false, observe: {}", orders, false},
-		"has an inbox":           {"type: doctrine, scan: false, observe: {table: backup}", orders, false},
+		"no table":               {"type: doctrine, inbox: false, scan: false, queue: {}", orders, false},
+		"has an inbox":           {"type: doctrine, scan: false, queue: {table: backup}", orders, false},
 		"has failed messages":    {backup + ", failureTransport: orders", orders, false},
 		"is a failure transport": {backup, "{name: orders, type: amqp, failureTransport: copy}", false},
 	} {
@@ -89,7 +89,7 @@ func TestOnlyExcludesTable_NeedsUnscannedDoctrineTableWithoutMessages(t *testing
 
 func TestDoctrineTables_ListsEachWorkTableOnce(t *testing.T) {
 	_, work := DoctrineTables(declared(t, "transports: [{name: a, type: doctrine}, {name: b, type: doctrine}, "+
-		"{name: c, type: doctrine, observe: {table: mail.queue}}]"), "public")
+		"{name: c, type: doctrine, queue: {table: mail.queue}}]"), "public")
 	must.EqualList(t, work, []string{"public.messenger_messages", "mail.queue"})
 }
 
@@ -101,18 +101,18 @@ func TestRequirement_HasNoSnapshotOfTransportWithoutScan(t *testing.T) {
 
 func TestNamedTables_ListsOtherScannedTablesOfInboxConnection(t *testing.T) {
 	spec := declared(t, "transports: [{name: orders, type: doctrine, failureTransport: failed}, "+
-		"{name: failed, type: doctrine, inbox: false, observe: {table: queues.failed}}, "+
-		"{name: a, type: doctrine, inbox: false, observe: {table: archive.parked}}, "+
-		"{name: b, type: doctrine, observe: {table: mails}}, {name: c, type: doctrine, observe: {table: mails}}, "+
-		"{name: d, type: doctrine, inbox: false, scan: false, observe: {table: backup}}, "+
-		"{name: e, type: doctrine, observe: {table: legacy, secretRef: {name: legacy}}}]")
+		"{name: failed, type: doctrine, inbox: false, queue: {table: queues.failed}}, "+
+		"{name: a, type: doctrine, inbox: false, queue: {table: archive.parked}}, "+
+		"{name: b, type: doctrine, queue: {table: mails}}, {name: c, type: doctrine, queue: {table: mails}}, "+
+		"{name: d, type: doctrine, inbox: false, scan: false, queue: {table: backup}}, "+
+		"{name: e, type: doctrine, queue: {table: legacy, secretRef: {name: legacy}}}]")
 	must.EqualList(t, NamedTables(spec), []string{"archive.parked", "mails"})
 }
 
 // With equal scopes, a writer without the table could ignore the cutoff that protects its messages.
 func TestPlanRenewal_IncludesNamedTablesInScope(t *testing.T) {
 	const transports = "transports: [{name: orders, type: doctrine, failureTransport: failed}, {name: failed, type: doctrine, inbox: false}"
-	const parked = ", {name: parked, type: doctrine, inbox: false, observe: {table: archive.parked}}"
+	const parked = ", {name: parked, type: doctrine, inbox: false, queue: {table: archive.parked}}"
 	without := planRenewal(declared(t, transports+"]"), Observations{}, nil)
 	with := planRenewal(declared(t, transports+parked+"]"), Observations{}, nil)
 	must.Equal(t, with.Scope == without.Scope, false, "the scopes are equal")

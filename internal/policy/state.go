@@ -37,8 +37,6 @@ type State struct {
 	// Reverted is like Previous, but causes no warning: the spec required it only briefly, or while
 	// the table had no record that needed it.
 	Reverted *PreviousRetention `json:"reverted,omitempty"`
-	// Brokers holds the last observed settings of each transport.
-	Brokers map[string]*ObservedSettings `json:"brokers,omitempty"`
 	// QueueTables counts the last known SchemaFacts.QueueTables, except those with scan: false.
 	QueueTables int `json:"queueTables,omitempty"`
 	// BlockingLease and LeasesUnreadable are the result of the last successful read of the leases.
@@ -114,8 +112,6 @@ type Resource struct {
 	State State
 	// SchemaName is the schema of the table, or "" while it is unresolved.
 	SchemaName string
-	// requiredByBacklog is the retention that a backlog requires, or 0 if that is no more than State.Required.
-	requiredByBacklog time.Duration
 	// standalone is Facts.Standalone. It only selects the wording of advice.
 	standalone bool
 	// manifestFile is Facts.ManifestFile.

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
@@ -18,8 +17,6 @@ import (
 type warningEvidence struct {
 	// History summarizes the table samples. It is nil before the first sample.
 	History *lossdetect.History
-	// Observations are the results of the transport probes.
-	Observations Observations
 	// Scan is the scan of the last run, or nil.
 	Scan *v1alpha1.ScanResult
 	// Leases are the leases in the table, or nil if they were not read.
@@ -35,7 +32,7 @@ type warningEvidence struct {
 }
 
 func (e *evaluation) evidence() warningEvidence {
-	f := warningEvidence{History: e.History, Observations: e.Observations, Scan: e.facts.Scan, Now: e.earliest}
+	f := warningEvidence{History: e.History, Scan: e.facts.Scan, Now: e.earliest}
 	if pruning := e.Status.Pruning; f.Scan == nil && pruning != nil && pruning.LastRun != nil {
 		f.Scan = pruning.LastRun.Scan
 	}
@@ -67,8 +64,6 @@ func (r *Resource) warnings(f warningEvidence) []v1alpha1.Warning {
 		r.foreignPurge(f.History),
 		r.renewalOverdue(f),
 		r.windowGrew(f.Now),
-		r.maxAgeExceeded(f.Observations),
-		r.backlog(f.Observations),
 		r.statusUnreadable(),
 		cmp.Or(r.previousRetention(), r.loweredManifestRetention(f)),
 		unreadableMessages(f.Scan),
@@ -114,8 +109,6 @@ func warningReason(inbox *v1alpha1.MessagingInbox) string {
 		return status.Warnings[0].Reason
 	case HasUndeclaredRecords(inbox):
 		return v1alpha1.ReasonUncoveredRecords
-	case meta.IsStatusConditionFalse(status.Conditions, v1alpha1.ConditionTransportsObserved):
-		return v1alpha1.ReasonProbeFailed
 	default:
 		return ""
 	}

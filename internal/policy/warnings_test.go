@@ -9,7 +9,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -63,7 +62,7 @@ func scanned(r *Resource, at time.Time, queues ...string) *v1alpha1.ScanResult {
 	return scan
 }
 
-const doctrineOnly = "transports: [{name: a, type: doctrine, failureTransport: failed, observe: {queue: default}}, " +
+const doctrineOnly = "transports: [{name: a, type: doctrine, failureTransport: failed, queue: {name: default}}, " +
 	"{name: failed, type: doctrine, inbox: false}]"
 
 func TestRecordsProtected_ShowsCriticalWarningFirstAndLeavesReadyAlone(t *testing.T) {
@@ -108,9 +107,9 @@ func TestRenewalOverdue_LastsWhileFailedMessagesWait(t *testing.T) {
 func TestFailedMessagesMayWait_IgnoresOnlyDeclaredWorkQueues(t *testing.T) {
 	for spec, ignored := range map[string][]string{
 		doctrineOnly: {"default"},
-		strings.Replace(doctrineOnly, "inbox: false", "inbox: false, observe: {table: own}", 1):    nil,
-		strings.Replace(doctrineOnly, "inbox: false", "inbox: false, observe: {queue: failed}", 1): {"default"},
-		strings.Replace(doctrineOnly, ", observe: {queue: default}", "", 1):                        nil,
+		strings.Replace(doctrineOnly, "inbox: false", "inbox: false, queue: {table: own}", 1):   nil,
+		strings.Replace(doctrineOnly, "inbox: false", "inbox: false, queue: {name: failed}", 1): {"default"},
+		strings.Replace(doctrineOnly, ", queue: {name: default}", "", 1):                        nil,
 	} {
 		r := observed(declared(t, spec), Observations{})
 		for _, queue := range []string{"a", "default", "failed"} {

@@ -2,6 +2,7 @@ package policy
 
 import (
 	"fmt"
+	"time"
 
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -123,10 +124,10 @@ func count(declared *int32) redelivery.Count {
 }
 
 // transportStatuses returns each transport's window in status form.
-func transportStatuses(requirement redelivery.Requirement) []v1alpha1.TransportStatus {
+func transportStatuses(requirement redelivery.Requirement, lastRecords map[string]time.Time) []v1alpha1.TransportStatus {
 	statuses := make([]v1alpha1.TransportStatus, 0, len(requirement.Windows))
 	for _, window := range requirement.Windows {
-		status := v1alpha1.TransportStatus{Name: window.Transport, Covered: window.Covered}
+		status := v1alpha1.TransportStatus{Name: window.Transport, Covered: window.Covered, LastRecord: timeOrNil(lastRecords[window.Transport])}
 		if window.Bounded {
 			status.Window = &metav1.Duration{Duration: window.Duration}
 		}
@@ -142,4 +143,18 @@ func ratio(declared *intstr.IntOrString) *redelivery.Ratio {
 	}
 	decimal, _ := resource.ParseQuantity(declared.String()) // The CRD validates the syntax.
 	return new(redelivery.Ratio(decimal.ScaledValue(resource.Nano)))
+}
+
+// DeclaredMaxAge returns the name and value of the field that limits how long a message stays in a
+// failure transport. The value is nil if no limit is declared.
+func DeclaredMaxAge(failure *v1alpha1.Transport) (field string, longest *v1alpha1.Duration) {
+	switch {
+	case failure.Redelivery == nil:
+		return "", nil
+	case failure.Redelivery.Window != nil &&
+		setting(failure.Redelivery.Window).Value >= setting(failure.Redelivery.MaxAge).Value:
+		return "window", failure.Redelivery.Window
+	default:
+		return "maxAge", failure.Redelivery.MaxAge
+	}
 }

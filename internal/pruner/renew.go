@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/inbox/leasetable"
@@ -22,10 +22,10 @@ import (
 type Renewal struct {
 	// Scan streams the waiting messages and returns the sources that it read, like queuescan.Scan.
 	// It must not use the run's connection.
-	Scan func(ctx context.Context, visit func(queuescan.Message) error) ([]queuestate.Source, error)
+	Scan func(ctx context.Context, visit func(queuescan.Message) error) ([]dsn.Source, error)
 	// ScanUndeclared is called after Scan, for the queue tables that are not among the sources that Scan
 	// has read, like queuescan.ScanOtherTables. It may be nil.
-	ScanUndeclared func(ctx context.Context, read []string, visit func(queuescan.Message) error) ([]queuestate.Source, error)
+	ScanUndeclared func(ctx context.Context, read []string, visit func(queuescan.Message) error) ([]dsn.Source, error)
 	// Policy turns complete scans into a safe cutoff.
 	Policy redelivery.RenewalPolicy
 	// Scope identifies the scanned queues and the covered transports. It must equal
@@ -84,7 +84,7 @@ type renewer struct {
 	start   time.Time // the database's clock before the scan
 	batcher *renewalBatcher
 
-	sources []queuestate.Source // the tables and streams that were read completely
+	sources []dsn.Source // the tables and streams that were read completely
 	queues  queuescan.Summary
 
 	// Each of these errors makes the scan fail.
@@ -188,7 +188,7 @@ func (n *renewer) scanDeclared(ctx, reading context.Context) {
 	}))
 }
 
-// scanUndeclared reads the other queue tables of the inbox's schema, and those that observe.table names.
+// scanUndeclared reads the other queue tables of the inbox's schema, and those that queue.table names.
 func (n *renewer) scanUndeclared(ctx, reading context.Context) {
 	if n.options.Renewal.ScanUndeclared == nil {
 		return
@@ -206,7 +206,7 @@ func (n *renewer) scanUndeclared(ctx, reading context.Context) {
 }
 
 // addResult records the result of Renewal.Scan or Renewal.ScanUndeclared. The first problem of each kind is kept.
-func (n *renewer) addResult(sources []queuestate.Source, err error) {
+func (n *renewer) addResult(sources []dsn.Source, err error) {
 	n.sources = append(n.sources, sources...)
 	unread, isUnread := errors.AsType[*queuescan.UnreadError](err)
 	if !isUnread {
@@ -256,7 +256,7 @@ func (n *renewer) visitUnreadable(m queuescan.Message, from origin) {
 	case m.InWorkQueue:
 		n.unreadableMessages.add(m, "That row is older than maxDowntime: unless it is delayed, check the workers of its queue")
 	case from == undeclaredTable:
-		n.unreadableMessages.add(m, "If it is a work queue, set observe.table on its transport. "+
+		n.unreadableMessages.add(m, "If it is a work queue, set queue.table on its transport. "+
 			queuescan.ExclusionAdvice(m.Source.String()))
 	case !coveredByMaxAge:
 		n.unreadableMessages.add(m, renewal.unreadableAdvice(m.Transport))
@@ -268,7 +268,7 @@ func (n *renewer) visitUnreadable(m queuescan.Message, from origin) {
 func (r *Renewal) unreadableAdvice(transport string) string {
 	switch {
 	case transport == "":
-		return "If that is a work queue, set observe.queue on each failure transport and outbox; otherwise run inbox audit --list"
+		return "If that is a work queue, set queue.name on each failure transport and outbox; otherwise run inbox audit --list"
 	case slices.Contains(r.FailureQueues, transport):
 		return fmt.Sprintf("Check in the application's data whether its work was done, then retry or remove the message. "+
 			"Or declare a redelivery.maxAge for transport %q that covers the message; after that age, its record can be deleted", transport)

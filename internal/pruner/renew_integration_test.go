@@ -10,9 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/redelivery"
@@ -51,17 +50,17 @@ func (i *inbox) renewalOptions() Options { return i.renewalOptionsFor("doctrine:
 
 func (i *inbox) renewalOptionsFor(dsn string) Options {
 	config := connect.Config(i.t, i.url)
-	target := must.Get(probe.NewDoctrineTarget("failed", dsn, probe.Place{}, config)).Or(i.t)
+	target := must.Get(queuescan.NewDoctrineTarget("failed", dsn, queuescan.Place{}, config)).Or(i.t)
 	target.InboxSchema = "public"
 	o := i.options()
 	o.Lease, o.Transports = blue, []string{"orders", "billing"}
 	o.Renewal = &Renewal{
 		Scope: scope, MaxDowntime: day,
 		Policy: redelivery.RenewalPolicy{Interval: time.Hour, Threshold: day / 2, Lag: 2 * day, Hold: day},
-		Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]queuestate.Source, error) {
-			return queuescan.Scan(ctx, []probe.Target{target}, visit)
+		Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]dsn.Source, error) {
+			return queuescan.Scan(ctx, []queuescan.Target{target}, visit)
 		},
-		ScanUndeclared: func(ctx context.Context, read []string, visit func(queuescan.Message) error) ([]queuestate.Source, error) {
+		ScanUndeclared: func(ctx context.Context, read []string, visit func(queuescan.Message) error) ([]dsn.Source, error) {
 			sources, _, err := queuescan.ScanOtherTables(ctx, target, queuescan.Selection{Skip: read}, visit)
 			return sources, err
 		},
@@ -78,7 +77,7 @@ func (i *inbox) enqueue(body string, age time.Duration) {
 // scannedAgo stores the state of a lease whose hold had passed at its last scan.
 func (i *inbox) scannedAgo(id string, ago time.Duration) {
 	i.t.Helper()
-	must.Succeed(i.t, i.leases().AdvanceScan(i.t.Context(), i.conn, id, scope, []queuestate.Source{{Name: "public.messenger_messages"}},
+	must.Succeed(i.t, i.leases().AdvanceScan(i.t.Context(), i.conn, id, scope, []dsn.Source{{Name: "public.messenger_messages"}},
 		func(_ redelivery.ScanState, now time.Time) redelivery.ScanState {
 			return redelivery.ScanState{LastScan: now.Add(-ago), SafeCutoff: now.Add(-ago - 2*day)}
 		}, lease.Completeness{}))
@@ -297,7 +296,7 @@ func TestPrune_DoesNotMistakeFailedCatalogQueryForNoTables(t *testing.T) {
 	find := o.Renewal.ScanUndeclared
 	o.Renewal.ScanUndeclared = func(
 		ctx context.Context, read []string, visit func(queuescan.Message) error,
-	) ([]queuestate.Source, error) {
+	) ([]dsn.Source, error) {
 		expired, cancel := context.WithTimeout(ctx, 0)
 		defer cancel()
 		return find(expired, read, visit)
@@ -319,7 +318,7 @@ func TestPrune_DoesNotRescanPartlyReadTableAsUndeclared(t *testing.T) {
 	t.Parallel()
 	i, o := newApplication(t)
 	scan := o.Renewal.Scan
-	o.Renewal.Scan = func(ctx context.Context, visit func(queuescan.Message) error) ([]queuestate.Source, error) {
+	o.Renewal.Scan = func(ctx context.Context, visit func(queuescan.Message) error) ([]dsn.Source, error) {
 		must.Get(scan(ctx, visit)).Or(t)
 		return nil, errors.New("the connection was lost")
 	}
@@ -334,7 +333,7 @@ func TestPrune_CountsUnreadableMessagesAndSources(t *testing.T) {
 	i.enqueue("<order/>", day)
 	i.exec("CREATE TABLE parked (LIKE messenger_messages INCLUDING ALL); ALTER TABLE parked ALTER body TYPE int USING 0")
 	scan := o.Renewal.Scan
-	o.Renewal.Scan = func(ctx context.Context, visit func(queuescan.Message) error) ([]queuestate.Source, error) {
+	o.Renewal.Scan = func(ctx context.Context, visit func(queuescan.Message) error) ([]dsn.Source, error) {
 		sources := must.Get(scan(ctx, visit)).Or(t)
 		return sources, &queuescan.UnreadError{Sources: []string{"stream failed"}, Problem: "the stream does not exist"}
 	}
@@ -482,7 +481,7 @@ func TestPrune_ReleasesScanForMigrationOfBothTables(t *testing.T) {
 	migration, migrated := i.connect(i.url), make(chan error, 1)
 	scan, started := o.Renewal.Scan, false
 	o.MaxDuration = time.Hour
-	o.Renewal.Scan = func(ctx context.Context, visit func(queuescan.Message) error) ([]queuestate.Source, error) {
+	o.Renewal.Scan = func(ctx context.Context, visit func(queuescan.Message) error) ([]dsn.Source, error) {
 		return scan(ctx, func(m queuescan.Message) error {
 			if !started {
 				started = true

@@ -9,17 +9,15 @@ const AMQP Type = "amqp"
 var Heartbeat = &Definition{
 	Field: "heartbeat", Option: "heartbeat", Unit: time.Second,
 	Default:       0,
-	Observed:      OriginDSN,
 	ZeroIsLongest: true, // Without heartbeats, a hung worker's connection stays open.
 	In:            func(t *Transport) *Setting { return &t.Heartbeat },
 }
 
 // ConsumerTimeout is RabbitMQ's consumer_timeout.
 var ConsumerTimeout = &Definition{
-	Field:    "consumerTimeout",
-	Default:  30 * time.Minute,
-	Observed: OriginObserved,
-	In:       func(t *Transport) *Setting { return &t.ConsumerTimeout },
+	Field:   "consumerTimeout",
+	Default: 30 * time.Minute,
+	In:      func(t *Transport) *Setting { return &t.ConsumerTimeout },
 }
 
 // These values were measured with real workers.

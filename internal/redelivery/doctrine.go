@@ -12,7 +12,6 @@ const Doctrine Type = "doctrine"
 var CheckDelayedInterval = &Definition{
 	Field: "checkDelayedInterval", Option: "check_delayed_interval", Unit: time.Millisecond,
 	Default:     time.Minute,
-	Observed:    OriginDSN,
 	ZeroWithout: "use_notify", // Without LISTEN, workers poll instead of waiting for notifications.
 	Addend:      "get_notify_timeout",
 	In:          func(t *Transport) *Setting { return &t.CheckDelayedInterval },

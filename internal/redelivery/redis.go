@@ -8,9 +8,8 @@ const Redis Type = "redis"
 // ClaimInterval is how often a redis worker claims the oldest pending entry.
 var ClaimInterval = &Definition{
 	Field: "claimInterval", Option: "claim_interval", Unit: time.Millisecond,
-	Default:  time.Minute,
-	Observed: OriginDSN,
-	In:       func(t *Transport) *Setting { return &t.ClaimInterval },
+	Default: time.Minute,
+	In:      func(t *Transport) *Setting { return &t.ClaimInterval },
 }
 
 // DefaultMaxPending is the operator's assumed limit on pending entries, whose number cannot be

@@ -55,20 +55,13 @@ func (p route) hops() []*Transport {
 	return hops
 }
 
-// replay returns the longest replay window on the route. A broker that keeps handled messages
-// requires a declared value.
+// replay returns the longest replay window on the route.
 func (p route) replay() part {
-	var (
-		windows []Setting
-		missing []string
-	)
+	var windows []Setting
 	for _, hop := range p.hops() {
 		windows = append(windows, hop.ReplayWindow.or(DefaultReplayWindow))
-		if hop.KeepsHandled && hop.ReplayWindow.Origin != OriginDeclared && !hop.Window.IsSet() {
-			missing = append(missing, hop.Path+"."+ReplayWindowField)
-		}
 	}
-	return part{known: longest(windows), missing: missing}
+	return known(longest(windows))
 }
 
 // downtime returns the longest downtime on the route.
@@ -76,12 +69,6 @@ func (p route) downtime() Setting {
 	var downtimes []Setting
 	for _, hop := range p.hops() {
 		downtimes = append(downtimes, hop.MaxDowntime.or(DefaultMaxDowntime))
-	}
-	if !p.transport.Window.IsSet() {
-		downtimes = append(downtimes, p.transport.LongestWait.or(0))
-	}
-	if p.outbox != nil {
-		downtimes = append(downtimes, p.outbox.LongestWait.or(0))
 	}
 	return longest(downtimes)
 }

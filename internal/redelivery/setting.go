@@ -15,10 +15,6 @@ type Definition struct {
 	Default time.Duration
 	// DefaultIsLimit marks Default as an upper bound for an unknown broker value.
 	DefaultIsLimit bool
-	// Observed says where a probe finds the actual value: OriginObserved for the broker, OriginDSN for
-	// an option in the DSN. That value overrides a smaller declared value. It is empty if the
-	// type has no probe.
-	Observed Origin
 	// ZeroIsLongest means that 0 disables the setting and gives the longest window.
 	ZeroIsLongest bool
 	// ZeroWithout optionally names a boolean option. If that option is false, the setting is 0.
@@ -50,7 +46,6 @@ func (d *Definition) of(t Transport) Setting { return d.In(&t).or(d.Default) }
 // rejection before it redelivers a message.
 var RedeliverTimeout = &Definition{
 	Field: "redeliverTimeout", Option: "redeliver_timeout", Unit: time.Second,
-	Default:  time.Hour,
-	Observed: OriginDSN,
-	In:       func(t *Transport) *Setting { return &t.RedeliverTimeout },
+	Default: time.Hour,
+	In:      func(t *Transport) *Setting { return &t.RedeliverTimeout },
 }

@@ -12,12 +12,10 @@ type Origin string
 // inputs, so it is a default only if all inputs are defaults.
 const (
 	OriginDefault  Origin = "default"
-	OriginDSN      Origin = "dsn"
 	OriginDeclared Origin = "declared"
-	OriginObserved Origin = "observed"
 )
 
-var originsByInformation = []Origin{OriginDefault, OriginDSN, OriginDeclared, OriginObserved}
+var originsByInformation = []Origin{OriginDefault, OriginDeclared}
 
 func mostInformative(origins ...Origin) Origin {
 	return slices.MaxFunc(origins, func(a, b Origin) int {
@@ -167,15 +165,9 @@ type Transport struct {
 	// MaxDowntime is the maximum time without workers, including the time to clear the backlog. Only
 	// the largest value on a route counts.
 	MaxDowntime Setting
-	// LongestWait is the longest observed wait of a message. It counts as downtime, except in a
-	// failure transport, where MaxAge covers it.
-	LongestWait Setting
 	// ReplayWindow is how long a broker administrator may still replay a message. Only the largest
 	// value on a route counts.
 	ReplayWindow Setting
-	// KeepsHandled reports that the broker was observed to retain possibly handled messages: in a
-	// dead-letter queue, as buried jobs or in a stream. ReplayWindow must then be declared.
-	KeepsHandled bool
 	// MaxHandlerTime is the maximum time to handle one message. Workers that handle messages of
 	// several transports use the largest value.
 	MaxHandlerTime Setting

@@ -37,9 +37,6 @@ type Pruning struct {
 	notReady *metav1.Condition // Ready, unless it is True
 	claim    *lease.Claim      // nil if the lease is not to be written
 	leases   leasetable.Table
-
-	probes       Probes
-	probeWarning string // empty unless a probe failed
 }
 
 // reasonLeaseContested is the reason of a run whose manifest seems to share its lease with another.
@@ -54,10 +51,7 @@ func PlanPruning(ctx context.Context, inbox *v1alpha1.MessagingInbox, env runcon
 	}
 	o := gather(ctx, inbox, env, dryRun)
 	decision := evaluate(o)
-	plan := Pruning{Locks: o.Locks, NoRecords: hasNoRecords(o.Facts.Records.Transports), probes: o.Facts.Probes}
-	if conditions := decision.Status.Conditions; meta.IsStatusConditionFalse(conditions, v1alpha1.ConditionTransportsObserved) {
-		plan.probeWarning = meta.FindStatusCondition(conditions, v1alpha1.ConditionTransportsObserved).Message
-	}
+	plan := Pruning{Locks: o.Locks, NoRecords: hasNoRecords(o.Facts.Records.Transports)}
 	if decision.MayDelete || decision.MayRenew {
 		plan.Run = new(runconfig.ForPrune(decision))
 		plan.Run.Prune.DryRun = dryRun
@@ -95,27 +89,12 @@ func hasNoRecords(sample *policy.TransportSample) bool {
 	return sawAll && len(sample.Others) == 0 && len(sample.LastRecords) == 0
 }
 
-// ProbeWarning returns the warning about failed probes. It returns "" if no probe failed, or if the run's
-// scan, which may be nil, reports the same cause.
-func (p Pruning) ProbeWarning(scan *pruner.ScanReport) string {
-	if scan != nil && p.probes.ExplainedBy(scan.Problem) {
-		return ""
-	}
-	return p.probeWarning
-}
-
 // transportWarnings returns the warnings about undeclared transports and a backlog. It omits
 // the gaps that the manifest declares, such as inbox: false, which cron would mail every hour.
 func transportWarnings(decision *policy.Decision) (messages []string) {
 	conditions := decision.Status.Conditions
 	if policy.HasUndeclaredRecords(decision.MessagingInbox) {
 		messages = append(messages, meta.FindStatusCondition(conditions, v1alpha1.ConditionCoverageComplete).Message)
-	}
-	for _, w := range decision.Status.Warnings {
-		postponesDeletion := w.Reason == v1alpha1.ReasonBacklog && decision.BacklogPostponesDeletion()
-		if postponesDeletion && !w.HoldsDeletion { // A hold is reported as the run's refusal.
-			messages = append(messages, w.Reason+": "+w.Message)
-		}
 	}
 	return messages
 }
@@ -154,13 +133,6 @@ func LowerLease(ctx context.Context, inbox *v1alpha1.MessagingInbox, env runconf
 	if o.Facts.Leases.Current.PreviousRetention(*claim) == nil {
 		return 0, fmt.Errorf("lease %s is unchanged: it is this manifest's own, which can only be lowered, "+
 			"and it has no longer retention than the manifest requires. If that retention is wrong, correct the manifest first", id)
-	}
-	// The longer retention may stem from a broker's setting, which a failed probe does not see.
-	for _, result := range o.Facts.Probes {
-		if result.Failure != nil {
-			return 0, fmt.Errorf("lease %s is unchanged, because transport %q cannot be probed and may require the longer retention: %s",
-				id, result.Transport, result.Failure.Message)
-		}
 	}
 	if claim.Provisional {
 		return 0, fmt.Errorf("lease %s is unchanged, because a broker's settings are unknown; run inbox check to see which", id)

@@ -5,7 +5,6 @@ package standalone
 
 import (
 	"context"
-	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -13,8 +12,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/broker/probe"
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/observe"
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/postgres"
@@ -40,21 +37,6 @@ type Result struct {
 	Unread []string
 	// LastScans has the time of each lease's last scan; see lease.Set.LastScans.
 	LastScans map[string]time.Time
-	// Probes is empty if no database was reached.
-	Probes Probes
-}
-
-// Probes has one result for each observed transport.
-type Probes []queuestate.Result
-
-// ExplainedBy reports whether message contains the cause of every failed probe.
-func (p Probes) ExplainedBy(message string) bool {
-	for _, result := range p {
-		if result.Failure != nil && !strings.Contains(message, result.Failure.Message) {
-			return false
-		}
-	}
-	return true
 }
 
 // Ready reports whether the Ready condition is True.
@@ -74,7 +56,7 @@ func Manifests(ctx context.Context, inboxes []*v1alpha1.MessagingInbox, env runc
 			o.Facts.Scan = scanQueues(ctx, decision, env)
 			decision = evaluate(o)
 		}
-		result := Result{Decision: decision, Scan: o.Facts.Scan, Probes: o.Facts.Probes}
+		result := Result{Decision: decision, Scan: o.Facts.Scan}
 		if leases := o.Facts.Leases.Current; leases != nil {
 			result.LastScans = leases.LastScans()
 		}
@@ -133,19 +115,7 @@ func gather(ctx context.Context, manifest *v1alpha1.MessagingInbox, env runconfi
 		o.SampleTransports(ctx, preliminary)
 	}
 	o.FindLocks(ctx)
-	o.Facts.Probes = probeTransports(ctx, o, env)
 	return o
-}
-
-// probeTransports probes each observed transport once.
-func probeTransports(ctx context.Context, o *observe.Observer, env runconfig.Env) []queuestate.Result {
-	targets, results := observe.ProbeTargets(&o.Inbox.Spec,
-		func(queue runconfig.Queue) (probe.Target, error) { return env.Target(queue, o.Contract.Schema) })
-	for _, target := range targets {
-		seen, err := probe.Probe(ctx, target)
-		results = append(results, probe.NewResult(target, seen, err, time.Now()))
-	}
-	return results
 }
 
 // scanQueues executes the renewal step of the resource's Job as a dry run.

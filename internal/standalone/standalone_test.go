@@ -29,7 +29,7 @@ func TestManifests_ReportsOnlyFeaturesInUse(t *testing.T) {
 	inbox.Spec.BusinessKeys = []v1alpha1.BusinessKey{{Table: "payments"}}
 	inbox.Spec.Transports = []v1alpha1.Transport{
 		{Name: "orders", Type: v1alpha1.TransportDoctrine, FailureTransport: "failed"},
-		{Name: "failed", Type: v1alpha1.TransportDoctrine, Inbox: new(false), Observe: &v1alpha1.ObserveSpec{}},
+		{Name: "failed", Type: v1alpha1.TransportDoctrine, Inbox: new(false), Queue: &v1alpha1.QueueSpec{}},
 	}
 	must.EqualList(t, checks(), policy.Checks())
 }

@@ -143,9 +143,9 @@ func (want trueTransport) check(t *testing.T, got v1alpha1.Transport, inboxConne
 	must.Equal(t, got.Type, v1alpha1.TransportDoctrine, got.Name)
 	must.Equal(t, got.HasInbox(), want.Inbox.Enabled, got.Name, "inbox")
 	must.Equal(t, string(cmp.Or(got.FailureTransport, got.Name)), want.FailureTransport, got.Name)
-	must.Equal(t, got.Observe.Queue, want.Doctrine.Queue, got.Name)
-	must.Equal(t, cmp.Or(string(got.Observe.Table), "messenger_messages"), want.Doctrine.Table, got.Name)
-	must.Equal(t, got.Observe.SecretRef != nil, want.Doctrine.Connection != inboxConnection, got.Name, "has its own Secret")
+	must.Equal(t, got.Queue.Name, want.Doctrine.Queue, got.Name)
+	must.Equal(t, cmp.Or(string(got.Queue.Table), "messenger_messages"), want.Doctrine.Table, got.Name)
+	must.Equal(t, got.Queue.SecretRef != nil, want.Doctrine.Connection != inboxConnection, got.Name, "has its own Secret")
 
 	settings := cmp.Or(got.Redelivery, &v1alpha1.TransportRedelivery{})
 	timeout := must.Get(time.ParseDuration(want.Doctrine.RedeliverTimeout.String() + "s")).Or(t)

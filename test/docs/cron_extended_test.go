@@ -130,7 +130,7 @@ func TestCronGuide_RenewsForRedis(t *testing.T) {
 	must.Equal(t, r.heartbeats.Load(), 2, "heartbeats")
 
 	r.terminal.run(t, command{text: "sed -i 's/queue: failed/queue: messages/' inbox.yaml"})
-	r.terminal.run(t, command{"inbox lint -f inbox.yaml", "...\n... failed/observe.queue is failed in the configuration...\n...\ninbox: lint failed"})
+	r.terminal.run(t, command{"inbox lint -f inbox.yaml", "...\n... failed/queue.name is failed in the configuration...\n...\ninbox: lint failed"})
 }
 
 func TestCronGuide_RenewsForAnotherDatabase(t *testing.T) {
@@ -154,7 +154,7 @@ func TestCronGuide_WarnsOfUnreachableRabbitMQ(t *testing.T) {
 	r.save(t, `# inbox.yaml
 {apiVersion: messaginginbox.dev/v1alpha1, kind: MessagingInbox, metadata: {name: orders},
   spec: {retention: {applicationPeriod: 7d},
-    discardsFailedMessages: true, transports: [{name: async, type: amqp, observe: {queue: messages}}]}}`)
+    discardsFailedMessages: true, transports: [{name: async, type: amqp, queue: {name: messages}}]}}`)
 
 	r.onPrepareGuide().follow(t, "1. Install the CLI")
 	r.followQueuesGuide(t, "RabbitMQ from cron")

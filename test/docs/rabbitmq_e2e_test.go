@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/environment"
@@ -33,9 +33,9 @@ func testSetupWithRabbitMQ(t *testing.T, env *environment.Environment, binaries 
 	broker.Manage(t, "users/monitor", `{"password": "hunter2", "tags": "monitoring"}`)
 	broker.Manage(t, "permissions/shop/monitor", `{"configure": "", "write": "", "read": ""}`)
 	for _, queue := range []string{"async", "mail"} {
-		target := must.Get(probe.NewTarget(queue, redelivery.AMQP, broker.ManagementURL()+"?vhost=shop", probe.Place{Queue: queue})).Or(t)
+		target := must.Get(queuescan.NewTarget(queue, redelivery.AMQP, broker.ManagementURL()+"?vhost=shop", queuescan.Place{Queue: queue})).Or(t)
 		wait.Until(t, "RabbitMQ has statistics for the new queue", func() bool {
-			_, err := probe.Probe(t.Context(), target)
+			_, err := queuescan.Probe(t.Context(), target)
 			return err == nil
 		})
 	}

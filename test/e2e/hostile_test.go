@@ -112,7 +112,7 @@ func (app team) applyHostileBrokers(t *testing.T) {
 			name := kind + "-" + description
 			urls[name] = fmt.Sprintf(brokers.url, address)
 			declared = append(declared,
-				fmt.Sprintf("- {name: %s, type: %s, observe: {secretRef: {name: hostile-brokers, key: %[1]s}}}", name, kind))
+				fmt.Sprintf("- {name: %s, type: %s, queue: {secretRef: {name: hostile-brokers, key: %[1]s}}}", name, kind))
 		}
 	}
 	app.applySecret(t, "hostile-brokers", urls)

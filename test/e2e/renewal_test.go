@@ -101,7 +101,7 @@ func TestRenewal_ScansRedis(t *testing.T) {
 	app.apply(t, `pruning: {`+idleSchedule()+`}
 transports:
 - {name: orders, type: amqp, failureTransport: failed}
-- {name: failed, type: redis, inbox: false, redelivery: {maxAge: 48h}, observe: {secretRef: {name: failed}}}`)
+- {name: failed, type: redis, inbox: false, redelivery: {maxAge: 48h}, queue: {secretRef: {name: failed}}}`)
 	wantRun(t, app.awaitRun(t), 3, 997)
 	must.Equal(t, app.recordIDs(t), "1 2 3", "remaining records")
 

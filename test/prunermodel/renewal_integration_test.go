@@ -13,9 +13,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/postgres"
@@ -115,7 +114,7 @@ func newRenewalModel(t *testing.T, server *pgtest.Server, d deployment, seed uin
 	}
 	m.leases = leasetable.New(contract, must.Get(dbschema.Inspect(t.Context(), m.conn, contract)).Or(t))
 
-	target := must.Get(probe.NewDoctrineTarget("failed", "doctrine://default", probe.Place{}, config)).Or(t)
+	target := must.Get(queuescan.NewDoctrineTarget("failed", "doctrine://default", queuescan.Place{}, config)).Or(t)
 	requirement := redelivery.RequireWithRenewal([]redelivery.Transport{
 		{Name: "orders", Type: d.workQueue, Inbox: true, FailureTransport: "failed"},
 		{Name: "billing", Type: d.workQueue, Inbox: true, FailureTransport: "failed"},
@@ -124,8 +123,8 @@ func newRenewalModel(t *testing.T, server *pgtest.Server, d deployment, seed uin
 	m.renewal = pruner.Renewal{
 		Scope:  "model",
 		Policy: requirement.RenewalPolicy(0),
-		Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]queuestate.Source, error) {
-			return queuescan.Scan(ctx, []probe.Target{target}, visit)
+		Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]dsn.Source, error) {
+			return queuescan.Scan(ctx, []queuescan.Target{target}, visit)
 		},
 	}
 	m.options = pruner.Options{
@@ -263,7 +262,7 @@ func (m *renewalModel) advance() {
 		}
 		return state
 	}
-	sources := []queuestate.Source{{Name: "public.messenger_messages"}}
+	sources := []dsn.Source{{Name: "public.messenger_messages"}}
 	must.Succeed(m.t, m.leases.AdvanceScan(m.t.Context(), m.conn, m.options.Lease, m.renewal.Scope, sources, backdate,
 		lease.Completeness{}))
 	m.exec("UPDATE messenger_inbox SET handled_at = handled_at - $1::interval", step)

@@ -537,8 +537,8 @@ spec:
                   maxDowntime:
                     default: 24h
                     description: |-
-                      maxDowntime is the longest worker outage, including the time to drain the backlog. If a
-                      message is observed to wait longer, its transport's window uses the observed wait. Default: 24h.
+                      maxDowntime is the longest worker outage, including the time to drain the backlog. Nothing
+                      checks this value against a broker. Default: 24h.
                     maxLength: 40
                     type: string
                     x-kubernetes-validations:
@@ -723,13 +723,22 @@ spec:
                       minLength: 1
                       pattern: ^[^\x00-\x1f\x7f-\x9f]+$
                       type: string
-                    observe:
-                      description: observe configures how the operator probes a doctrine,
-                        redis or amqp transport.
+                    outbox:
+                      description: |-
+                        outbox is the transport that stores this transport's messages in the sender's transaction
+                        until a relay publishes them.
+                      maxLength: 190
+                      minLength: 1
+                      pattern: ^[^\x00-\x1f\x7f-\x9f]+$
+                      type: string
+                    queue:
+                      description: |-
+                        queue says where the messages of a doctrine or redis transport wait. A redis transport is scanned
+                        only if it is a failure transport or an outbox.
                       properties:
                         caSecretRef:
                           description: |-
-                            caSecretRef names a PEM bundle of the CAs that verify the broker's certificate (default key:
+                            caSecretRef names a PEM bundle of the CAs that verify the server's certificate (default key:
                             ca.crt). Default: the system's CAs. For a database, the default is spec.database.caSecretRef,
                             unless the URL sets sslrootcert or sslmode=disable.
                           properties:
@@ -753,8 +762,8 @@ spec:
                               !self.key.contains(''/''))'
                         clientCertificateSecretRef:
                           description: |-
-                            clientCertificateSecretRef names the client certificate for a broker that requires one. It has
-                            no effect on a broker URL without TLS, or on a queue that uses the inbox's connection.
+                            clientCertificateSecretRef names the client certificate for a server that requires one. It has
+                            no effect on a Redis URL without TLS, or on a queue that uses the inbox's connection.
                           properties:
                             name:
                               description: name of the Secret.
@@ -764,23 +773,18 @@ spec:
                           required:
                           - name
                           type: object
-                        group:
-                          description: 'group is the consumer group of a redis transport.
-                            Default: the value in the URL, or symfony.'
-                          maxLength: 255
-                          type: string
-                        queue:
+                        name:
                           description: |-
-                            queue is the queue_name of a doctrine transport, the stream of a redis transport, or the queue
-                            of an amqp transport. Default: the value in the URL, or Symfony's default. A Redis stream that
-                            is scanned may be named messages only here, because that is usually the work queue.
+                            name is the queue_name of a doctrine transport, or the stream of a redis transport. Default: the
+                            value in the URL, or Symfony's default. If the stream is Symfony's default, messages, you must
+                            name it here, because that stream is usually the work queue.
                           maxLength: 255
                           type: string
                         secretRef:
                           description: |-
-                            secretRef names the URL to probe (default key: url): the transport's DSN, the database URL of a
-                            doctrine transport outside the inbox's database, or the URL of RabbitMQ's management API with an
-                            optional ?vhost=. Redis sentinels use the keys sentinel-username and sentinel-password, if present.
+                            secretRef names the queue's URL (default key: url): the DSN of a redis transport, or the database
+                            URL of a doctrine transport outside the inbox's database. Redis sentinels use the keys
+                            sentinel-username and sentinel-password, if present.
                           properties:
                             key:
                               description: key within the Secret. The default depends
@@ -814,14 +818,6 @@ spec:
                               character
                             rule: '!self.contains(''\u0000'')'
                       type: object
-                    outbox:
-                      description: |-
-                        outbox is the transport that stores this transport's messages in the sender's transaction
-                        until a relay publishes them.
-                      maxLength: 190
-                      minLength: 1
-                      pattern: ^[^\x00-\x1f\x7f-\x9f]+$
-                      type: string
                     redelivery:
                       description: redelivery holds the settings that determine how
                         late a message can be redelivered.
@@ -875,7 +871,7 @@ spec:
                           description: |-
                             maxAge is the longest time from a message's first entry into this failure transport until it
                             is handled or removed, including redispatches. It is required unless the transport is scanned.
-                            For a scanned transport, it sets the alert threshold and covers messages with unreadable ids.
+                            For a scanned transport, it covers only messages with unreadable ids.
                           maxLength: 40
                           type: string
                           x-kubernetes-validations:
@@ -917,8 +913,8 @@ spec:
                               ? duration(self) >= duration(''0s'') : false)'
                         replayWindow:
                           description: |-
-                            replayWindow is how long after its first delivery an administrator may replay a message. It is
-                            required if the broker keeps handled messages, such as dead letters. Default: 0s (never).
+                            replayWindow is how long after its first delivery an administrator may replay a message. Set it
+                            if the broker keeps handled messages, as a dead letter queue does. Default: 0s (never).
                           maxLength: 40
                           type: string
                           x-kubernetes-validations:
@@ -1033,9 +1029,9 @@ spec:
                         window:
                           description: |-
                             window declares how long after handling this transport can redeliver a message, including the
-                            longest downtime. A longer observed value takes precedence. Time spent in the outbox and the
-                            failure transports is added. On an outbox or failure transport, window is that transport's
-                            contribution to other windows, excluding its own failure transports.
+                            longest downtime. Time spent in the outbox and the failure transports is added. On an outbox or
+                            failure transport, window is that transport's contribution to other windows, excluding its own
+                            failure transports.
                           maxLength: 40
                           type: string
                           x-kubernetes-validations:
@@ -1049,10 +1045,10 @@ spec:
                       description: |-
                         scan set to false switches off renewal for this failure transport or outbox; a failure
                         transport then needs redelivery.maxAge. By default, pruning runs scan a doctrine transport, and a
-                        redis transport with observe.secretRef, and renew the records of the waiting messages. A
+                        redis transport with queue.secretRef, and renew the records of the waiting messages. A
                         doctrine transport is expected in the table messenger_messages of the inbox's database. If it
-                        is elsewhere, set observe. Runs also scan each other queue table of the inbox's schema, and each
-                        table that observe.table names without observe.secretRef, unless scan is false for it.
+                        is elsewhere, set queue. Runs also scan each other queue table of the inbox's schema, and each
+                        table that queue.table names without queue.secretRef, unless scan is false for it.
                       type: boolean
                     type:
                       description: type of the transport. The window of a custom transport
@@ -1109,15 +1105,14 @@ spec:
                     message: requires type beanstalkd
                     rule: '!has(self.redelivery) || !has(self.redelivery.ttr) || self.type
                       == ''beanstalkd'''
-                  - fieldPath: .observe
-                    message: 'only doctrine, redis and amqp transports can be probed:
-                      remove observe'
-                    rule: '!has(self.observe) || self.type in [''doctrine'', ''redis'',
-                      ''amqp'']'
-                  - fieldPath: .observe.secretRef
-                    message: is required unless type is doctrine
-                    rule: '!has(self.observe) || has(self.observe.secretRef) || !(self.type
-                      in [''redis'', ''amqp''])'
+                  - fieldPath: .queue
+                    message: 'only Doctrine and Redis queues can be scanned: remove
+                      queue'
+                    rule: '!has(self.queue) || self.type in [''doctrine'', ''redis'']'
+                  - fieldPath: .queue.secretRef
+                    message: is required for a Redis queue
+                    rule: '!has(self.queue) || has(self.queue.secretRef) || self.type
+                      != ''redis'''
                 maxItems: 320
                 minItems: 1
                 type: array
@@ -1559,12 +1554,6 @@ spec:
                       type: string
                     name:
                       description: name of the transport.
-                      type: string
-                    oldestMessage:
-                      description: |-
-                        oldestMessage is when the oldest due message entered the transport, according to the last
-                        conclusive probe. It is omitted for waits under a minute.
-                      format: date-time
                       type: string
                     window:
                       description: window is how long after handling a message can

@@ -11,8 +11,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/internal/broker/probe"
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
@@ -46,10 +45,10 @@ type Tables struct {
 	Queues []string
 	// Copies have only the columns, such as a history table or the result of CREATE TABLE AS.
 	Copies []string
-	// Named are the tables that observe.table names, whatever their schema and columns. The values are
+	// Named are the tables that queue.table names, whatever their schema and columns. The values are
 	// the names under which they are read, so that a scan refuses an ambiguous name as a probe does.
 	Named map[string]string
-	// Missing are the values of observe.table for which no table exists.
+	// Missing are the values of queue.table for which no table exists.
 	Missing []string
 }
 
@@ -66,13 +65,13 @@ func (t Tables) ToScan(declared []string) []string {
 }
 
 // Place returns the place from which one of the tables is read.
-func (t Tables) Place(table string) probe.Place {
-	return probe.Place{Table: cmp.Or(t.Named[table], table)}
+func (t Tables) Place(table string) Place {
+	return Place{Table: cmp.Or(t.Named[table], table)}
 }
 
 // MissingTableWarning describes one of Tables.Missing.
 func MissingTableWarning(name string) string {
-	return "Table " + name + " does not exist, so it is not scanned. Correct observe.table, or remove its transport."
+	return "Table " + name + " does not exist, so it is not scanned. Correct queue.table, or remove its transport."
 }
 
 // FindTables returns the Tables of a schema and those that named lists, whether or not the role may read
@@ -105,7 +104,7 @@ func FindTables(ctx context.Context, db postgres.Beginner, schema, inboxTable st
 	return found, err
 }
 
-// addNamed adds a value of observe.table to Named or to Missing.
+// addNamed adds a value of queue.table to Named or to Missing.
 func (t *Tables) addNamed(ctx context.Context, tx pgx.Tx, name, inboxSchema string) error {
 	schema, relation, qualified := strings.Cut(name, ".")
 	if !qualified {
@@ -130,7 +129,7 @@ func (t *Tables) addNamed(ctx context.Context, tx pgx.Tx, name, inboxSchema stri
 
 // Selection says which tables ScanOtherTables reads.
 type Selection struct {
-	// Named are the values of observe.table. See Tables.Named.
+	// Named are the values of queue.table. See Tables.Named.
 	Named []string
 	// Work are the tables of the declared transports, as SCHEMA.NAME. They are read even if they are copies.
 	Work []string
@@ -142,8 +141,8 @@ type Selection struct {
 // inbox.InboxSchema. inbox is a Doctrine target on the inbox's connection. A table that cannot be read
 // gives an *UnreadError, because it may be a mere copy. It also returns Tables.Missing.
 func ScanOtherTables(
-	ctx context.Context, inbox probe.Target, selection Selection, visit func(Message) error,
-) (sources []queuestate.Source, missing []string, err error) {
+	ctx context.Context, inbox Target, selection Selection, visit func(Message) error,
+) (sources []dsn.Source, missing []string, err error) {
 	var found Tables
 	pool, err := inbox.Open(ctx)
 	if err == nil {
@@ -153,7 +152,7 @@ func ScanOtherTables(
 	if err != nil {
 		return nil, nil, fmt.Errorf("find the queue tables: %s", postgres.Classify(err).Message)
 	}
-	var targets []probe.Target
+	var targets []Target
 	for _, table := range found.ToScan(selection.Work) {
 		if !slices.Contains(selection.Skip, table) {
 			inbox.Place = found.Place(table)
@@ -171,5 +170,5 @@ func ScanOtherTables(
 
 // ExclusionAdvice says how to keep ScanOtherTables from reading a table.
 func ExclusionAdvice(table string) string {
-	return "To exclude the table, declare a doctrine transport with inbox: false, scan: false and observe.table: " + table
+	return "To exclude the table, declare a doctrine transport with inbox: false, scan: false and queue.table: " + table
 }

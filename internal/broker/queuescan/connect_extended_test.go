@@ -9,8 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/messaginginbox/operator/internal/broker/probe"
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/brokers"
@@ -60,7 +58,7 @@ func TestScan_ReadsRedisCluster(t *testing.T) {
 			target := redisTarget(t, strings.Join(hosts, ","), certificate)
 			expectIDs(t, target, ids)
 			must.Succeed(t, delayed.Kill())
-			expectFailure(t, target, probe.ReasonUnreachable, `transport "failed"`, "the connection was refused")
+			expectFailure(t, target, ReasonUnreachable, `transport "failed"`, "the connection was refused")
 		})
 	}
 }
@@ -79,13 +77,13 @@ func TestScan_RefusesPostgresReplica(t *testing.T) {
 
 	target := doctrineTarget(t, replica)
 	err := scanError(t, target)
-	var failure *queuestate.Failure
+	var failure *Failure
 	if !errors.As(err, &failure) || failure.Reason != errclass.ReasonReadOnly {
 		t.Errorf("%v, want the reason %s", err, errclass.ReasonReadOnly)
 	}
 	var seen queuestate.Observation
 	must.Succeed(t, retryTimeouts(func() (err error) {
-		seen, err = probe.Probe(t.Context(), target)
+		seen, err = Probe(t.Context(), target)
 		return err
 	}))
 	must.Contain(t, fmt.Sprint(seen.Gaps), "read-only replica", "point the URL at the primary")
@@ -99,16 +97,16 @@ func TestScan_RefusesRedisReplica(t *testing.T) {
 	must.Succeed(t, brokers.Dial(t, master.URL()).XGroupCreateMkStream(t.Context(), "failed", "symfony", "0").Err())
 	must.Succeed(t, brokers.Dial(t, replica.URL()).Do(t.Context(), "REPLICAOF", host, port).Err())
 	for server, want := range map[*brokers.Redis]string{master: "", replica: errclass.ReasonReadOnly} {
-		target := must.Get(probe.NewTarget("failed", redelivery.Redis, server.URL()+"/failed", probe.Place{})).Or(t)
+		target := must.Get(NewTarget("failed", redelivery.Redis, server.URL()+"/failed", Place{})).Or(t)
 		err := scanError(t, target)
-		var failure *queuestate.Failure
+		var failure *Failure
 		if errors.As(err, &failure) != (want != "") || failure != nil && failure.Reason != want {
 			t.Errorf("%v, want the reason %q", err, want)
 		}
 	}
-	target := must.Get(probe.NewTarget("failed", redelivery.Redis, replica.URL()+"/failed", probe.Place{})).Or(t)
+	target := must.Get(NewTarget("failed", redelivery.Redis, replica.URL()+"/failed", Place{})).Or(t)
 	wait.Until(t, "the probe reports the replica", func() bool {
-		seen, err := probe.Probe(t.Context(), target)
+		seen, err := Probe(t.Context(), target)
 		return err == nil && strings.Contains(fmt.Sprint(seen.Gaps), "is a replica")
 	})
 }

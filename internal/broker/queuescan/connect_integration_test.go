@@ -11,8 +11,6 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/messaginginbox/operator/internal/broker/probe"
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/internal/tlscert"
 	"github.com/messaginginbox/operator/test/support/brokers"
@@ -55,7 +53,7 @@ func seedFailed(t *testing.T, client redis.UniversalClient) (ids []string) {
 	return ids
 }
 
-func expectIDs(t *testing.T, target probe.Target, want []string) {
+func expectIDs(t *testing.T, target Target, want []string) {
 	t.Helper()
 	messages := mustScan(t, target)
 	if !slices.Equal(messages.IDs, want) || messages.Unreadable != 0 {
@@ -63,9 +61,9 @@ func expectIDs(t *testing.T, target probe.Target, want []string) {
 	}
 }
 
-func redisTarget(t *testing.T, dsn string, certificate *certificates.Certificate) probe.Target {
+func redisTarget(t *testing.T, dsn string, certificate *certificates.Certificate) Target {
 	t.Helper()
-	target, err := probe.NewTarget("failed", redelivery.Redis, dsn, probe.Place{Queue: "failed"})
+	target, err := NewTarget("failed", redelivery.Redis, dsn, Place{Queue: "failed"})
 	if err == nil && certificate != nil {
 		target.CA = tlscert.ParseCABundle(certificate.CA)
 	}
@@ -74,10 +72,10 @@ func redisTarget(t *testing.T, dsn string, certificate *certificates.Certificate
 }
 
 // expectFailure checks the error of a scan, which must not contain the test password.
-func expectFailure(t *testing.T, target probe.Target, reason string, words ...string) {
+func expectFailure(t *testing.T, target Target, reason string, words ...string) {
 	t.Helper()
 	err := scanError(t, target)
-	var failure *queuestate.Failure
+	var failure *Failure
 	if !errors.As(err, &failure) || failure.Reason != reason {
 		t.Fatalf("error %v, want reason %s", err, reason)
 	}
@@ -90,7 +88,7 @@ func TestScan_ReadsStreamOverTLS(t *testing.T) {
 	server := brokers.RunRedisTLS(t, *certificate)
 	ids := seedFailed(t, server.Client())
 	expectIDs(t, redisTarget(t, server.URL(), certificate), ids)
-	expectFailure(t, redisTarget(t, server.URL(), nil), probe.ReasonTLSFailed, `transport "failed"`, "untrusted CA", "observe.caSecretRef")
+	expectFailure(t, redisTarget(t, server.URL(), nil), ReasonTLSFailed, `transport "failed"`, "untrusted CA", "queue.caSecretRef")
 }
 
 func TestScan_ReadsOtherDatabaseOverTLS(t *testing.T) {
@@ -99,10 +97,10 @@ func TestScan_ReadsOtherDatabaseOverTLS(t *testing.T) {
 	pgtest.ExecuteAt(t, url, symfony.MessagesTable, `INSERT INTO messenger_messages (headers, body, queue_name)
 		VALUES ('{"message_id":"a"}', '', 'failed'), ('{"message_id":"b"}', '', 'other')`)
 	bare, _, _ := strings.Cut(url, "?")
-	target := func(url string) probe.Target {
-		return must.Get(probe.NewDoctrineTarget("failed", "", probe.Place{}, connect.Config(t, url))).Or(t)
+	target := func(url string) Target {
+		return must.Get(NewDoctrineTarget("failed", "", Place{}, connect.Config(t, url))).Or(t)
 	}
-	expectFailure(t, target(bare+"?sslmode=verify-full"), probe.ReasonTLSFailed, `transport "failed"`, "untrusted CA")
+	expectFailure(t, target(bare+"?sslmode=verify-full"), ReasonTLSFailed, `transport "failed"`, "untrusted CA")
 	expectIDs(t, target(url), []string{"a", "b"})
 }
 
@@ -115,14 +113,14 @@ func TestScan_NamesMissingRedisPermission(t *testing.T) {
 		wantText         string
 	}{
 		"wrong password": {
-			"~* +@all", "hunter2-wrong", probe.ReasonAuthenticationFailed, "refused the user or the password",
+			"~* +@all", "hunter2-wrong", ReasonAuthenticationFailed, "refused the user or the password",
 		},
 		"denied command": {
-			"~* +@all -zrevrange", "hunter2", probe.ReasonPermissionDenied,
+			"~* +@all -zrevrange", "hunter2", ReasonPermissionDenied,
 			"grant it with ACL SETUSER (+zrevrange)",
 		},
 		"denied key": {
-			"~failed +@all", "hunter2", probe.ReasonPermissionDenied, "ACL SETUSER (~failed ~failed__queue)",
+			"~failed +@all", "hunter2", ReasonPermissionDenied, "ACL SETUSER (~failed ~failed__queue)",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -7,7 +7,6 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/messaginginbox/operator/internal/broker/probe"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/hostile"
@@ -19,9 +18,9 @@ import (
 func TestScan_FailsOnHostileRedis(t *testing.T) {
 	var runs sync.WaitGroup
 	for name, address := range hostile.Run(t, hostile.Redis()) {
-		target := must.Get(probe.NewTarget("failed", redelivery.Redis, "redis://"+address+"/failed", probe.Place{})).Or(t)
+		target := must.Get(queuescan.NewTarget("failed", redelivery.Redis, "redis://"+address+"/failed", queuescan.Place{})).Or(t)
 		runs.Go(func() {
-			found, err := queuescan.Scan(t.Context(), []probe.Target{target}, func(queuescan.Message) error { return nil })
+			found, err := queuescan.Scan(t.Context(), []queuescan.Target{target}, func(queuescan.Message) error { return nil })
 			if err == nil {
 				t.Errorf("%s: %+v", name, found)
 				return

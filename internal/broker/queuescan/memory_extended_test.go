@@ -11,7 +11,6 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/messaginginbox/operator/internal/broker/probe"
 	"github.com/messaginginbox/operator/test/support/memory"
 	"github.com/messaginginbox/operator/test/support/must"
 )
@@ -38,7 +37,7 @@ func TestScan_StreamsInBoundedMemory(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for name, target := range map[string]probe.Target{"doctrine": inTable, "redis": inStream} {
+	for name, target := range map[string]Target{"doctrine": inTable, "redis": inStream} {
 		t.Run(name, func(t *testing.T) {
 			must.Equal(t, boundedScan(t, target), 250_000)
 		})
@@ -61,12 +60,12 @@ func TestScan_ReadsLargeMessagesInBoundedMemory(t *testing.T) {
 }
 
 // boundedScan counts the ids, and fails if the scan uses more than 40 MiB at any time.
-func boundedScan(t *testing.T, target probe.Target) (ids int) {
+func boundedScan(t *testing.T, target Target) (ids int) {
 	t.Helper()
 	used := memory.PeakHeap(func() {
 		must.Succeed(t, retryTimeouts(func() error {
 			ids = 0
-			_, err := Scan(t.Context(), []probe.Target{target}, func(m Message) error { ids += len(m.IDs); return nil })
+			_, err := Scan(t.Context(), []Target{target}, func(m Message) error { ids += len(m.IDs); return nil })
 			return err
 		}))
 	})

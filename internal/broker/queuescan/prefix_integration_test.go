@@ -16,8 +16,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/internal/broker/probe"
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/support/wait"
@@ -40,13 +39,13 @@ func tableOf(t testing.TB, copies int, rows ...symfony.Row) (string, *pgx.Conn) 
 func TestScan_ReadsReferenceRows(t *testing.T) {
 	rows := append(symfony.Rows(), symfony.LargeMail())
 	database, _ := tableOf(t, 1, rows...)
-	targets := []probe.Target{doctrineTarget(t, database)}
+	targets := []Target{doctrineTarget(t, database)}
 	for _, details := range []bool{false, true} {
 		var got, want []string
 		must.Succeed(t, retryTimeouts(func() error {
 			got = nil
 			_, err := scanAll(t.Context(), targets, mode{details: details}, func(m Message) error {
-				m.Source, m.Queue, m.Created, m.Available = queuestate.Source{}, "", time.Time{}, time.Time{}
+				m.Source, m.Queue, m.Created, m.Available = dsn.Source{}, "", time.Time{}, time.Time{}
 				got = append(got, fmt.Sprintf("%+v", m))
 				return nil
 			})
@@ -70,7 +69,7 @@ func TestScan_ReadsTheRestInTheSameSnapshot(t *testing.T) {
 	plain, wrapped := symfony.RowNamed("php-plain"), symfony.RowNamed("undecodable-php")
 	database, conn := tableOf(t, 1, plain, wrapped)
 	var ids []string
-	must.Get(Scan(t.Context(), []probe.Target{doctrineTarget(t, database)}, func(m Message) error {
+	must.Get(Scan(t.Context(), []Target{doctrineTarget(t, database)}, func(m Message) error {
 		ids = append(ids, m.IDs...)
 		_, err := conn.Exec(t.Context(), "DELETE FROM messenger_messages")
 		return err
@@ -87,7 +86,7 @@ func TestScan_SeesTableThatWasRewrittenWhileItWaited(t *testing.T) {
 	var ids []string
 	done := make(chan error, 1)
 	go func() {
-		_, err := Scan(t.Context(), []probe.Target{target}, func(m Message) error { ids = m.IDs; return nil })
+		_, err := Scan(t.Context(), []Target{target}, func(m Message) error { ids = m.IDs; return nil })
 		done <- err
 	}()
 	wait.Until(t, "the scan waits for the table", func() bool {
@@ -102,7 +101,7 @@ func TestScan_SeesTableThatWasRewrittenWhileItWaited(t *testing.T) {
 func TestTableReader_VisitsEachRowOnceIfTooManyAreInconclusive(t *testing.T) {
 	_, conn := tableOf(t, 3, symfony.RowNamed("php-plain"), symfony.RowNamed("undecodable-php"))
 	tx := must.Get(conn.Begin(t.Context())).Or(t)
-	reader := newTableReader(tx, "messenger_messages", queuestate.Source{}, false)
+	reader := newTableReader(tx, "messenger_messages", dsn.Source{}, false)
 	reader.maxListed = 1
 	var rows []string
 	must.Succeed(t, reader.readPrefixesFirst(t.Context(), func(m Message) error { rows = append(rows, m.Row); return nil }))
@@ -112,12 +111,12 @@ func TestTableReader_VisitsEachRowOnceIfTooManyAreInconclusive(t *testing.T) {
 func TestQueueOwners_RequiresEveryNameInTheTable(t *testing.T) {
 	failed, _ := newTable(t)
 	outbox, elsewhere := failed, failed
-	outbox.Place.Queue, elsewhere.Place = "outbox", probe.Place{Table: "other", Queue: "other"}
-	owners := queueOwners([]probe.Target{outbox, elsewhere, failed}, failed)
+	outbox.Place.Queue, elsewhere.Place = "outbox", Place{Table: "other", Queue: "other"}
+	owners := queueOwners([]Target{outbox, elsewhere, failed}, failed)
 	must.EqualList(t, slices.Sorted(maps.Keys(owners)), []string{"failed", "outbox"})
 
-	stream := must.Get(probe.NewTarget("failed", "redis", "redis://localhost/failed", probe.Place{Queue: "failed"})).Or(t)
-	must.Equal(t, queueOwners([]probe.Target{stream}, stream) == nil, true)
+	stream := must.Get(NewTarget("failed", "redis", "redis://localhost/failed", Place{Queue: "failed"})).Or(t)
+	must.Equal(t, queueOwners([]Target{stream}, stream) == nil, true)
 }
 
 // countingWriter adds the size of each write to a total.
@@ -158,9 +157,9 @@ func metered(t testing.TB, database string) (string, *atomic.Int64) {
 	return parsed.String(), total
 }
 
-func countIDs(t testing.TB, target probe.Target) (ids int) {
+func countIDs(t testing.TB, target Target) (ids int) {
 	t.Helper()
-	must.Get(Scan(t.Context(), []probe.Target{target}, func(m Message) error { ids += len(m.IDs); return nil })).Or(t)
+	must.Get(Scan(t.Context(), []Target{target}, func(m Message) error { ids += len(m.IDs); return nil })).Or(t)
 	return ids
 }
 

@@ -10,8 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/broker/probe"
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
@@ -37,7 +36,7 @@ func (e *UnreadError) add(source, format string, args ...any) {
 // Message describes one waiting message.
 type Message struct {
 	// Source is the table or stream that holds the message.
-	Source queuestate.Source
+	Source dsn.Source
 	// Queue is the queue_name of a Doctrine row, or the transport's name for a stream.
 	Queue string
 	// Row is the id of the table row or stream entry.
@@ -72,7 +71,7 @@ type Message struct {
 }
 
 // scanFunc visits every message of one table or stream, and returns that source.
-type scanFunc func(ctx context.Context, target probe.Target, details bool, visit func(Message) error) (queuestate.Source, error)
+type scanFunc func(ctx context.Context, target Target, details bool, visit func(Message) error) (dsn.Source, error)
 
 var scanners = redelivery.Registry[scanFunc]{redelivery.Doctrine: scanTable, redelivery.Redis: scanStream}
 
@@ -91,29 +90,29 @@ func Types() []redelivery.Type { return scanners.Types() }
 // still scanned and the first such error is returned. A table or stream that may lack messages, such
 // as a replica, is read and then counts as failed. If only streams are missing, the error is an
 // *UnreadError.
-func Scan(ctx context.Context, targets []probe.Target, visit func(Message) error) ([]queuestate.Source, error) {
+func Scan(ctx context.Context, targets []Target, visit func(Message) error) ([]dsn.Source, error) {
 	return scanAll(ctx, targets, mode{}, visit)
 }
 
 // ScanDetails is like Scan, but sets every field of Message. It costs more, because it reads up to
 // 1 MiB of each message.
-func ScanDetails(ctx context.Context, targets []probe.Target, visit func(Message) error) ([]queuestate.Source, error) {
+func ScanDetails(ctx context.Context, targets []Target, visit func(Message) error) ([]dsn.Source, error) {
 	return scanAll(ctx, targets, mode{details: true}, visit)
 }
 
 // mode selects the behavior of ScanDetails or ScanOtherTables.
 type mode struct {
 	details, otherTables bool
-	named                []string // the other tables that observe.table names
+	named                []string // the other tables that queue.table names
 }
 
-func scanAll(ctx context.Context, targets []probe.Target, how mode, visit func(Message) error) ([]queuestate.Source, error) {
+func scanAll(ctx context.Context, targets []Target, how mode, visit func(Message) error) ([]dsn.Source, error) {
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
-	var sources []queuestate.Source
+	var sources []dsn.Source
 	var firstErr error
 	var unread UnreadError
-	for _, target := range slices.CompactFunc(slices.Clone(targets), probe.Target.SameTable) {
+	for _, target := range slices.CompactFunc(slices.Clone(targets), Target.SameTable) {
 		scan, found := scanners[target.Type]
 		if !found {
 			firstErr = cmp.Or(firstErr, fmt.Errorf("scan transport %q: a queue of type %s cannot be scanned", target.Transport, target.Type))
@@ -135,15 +134,15 @@ func scanAll(ctx context.Context, targets []probe.Target, how mode, visit func(M
 			sources = append(sources, source)
 		case slices.Contains(how.named, table):
 			unread.add(table, "table %s cannot be read: %s. To exclude the table, set scan: false on its transport",
-				table, probe.Explain(target, err))
+				table, Explain(target, err))
 		case how.otherTables:
 			unread.add(table, "%s looks like a queue table but cannot be read: %s. %s",
-				table, probe.Explain(target, err), ExclusionAdvice(table))
+				table, Explain(target, err), ExclusionAdvice(table))
 		case errors.Is(err, errNoStream):
 			unread.add(source.String(), "%s does not exist. If the name is wrong, no record of transport %q is renewed: "+
-				"correct it in the DSN or in observe.queue. Otherwise run messenger:setup-transports", source, target.Transport)
+				"correct it in the DSN or in queue.name. Otherwise run messenger:setup-transports", source, target.Transport)
 		default:
-			firstErr = cmp.Or(firstErr, fmt.Errorf("scan transport %q: %w", target.Transport, probe.Explain(target, err)))
+			firstErr = cmp.Or(firstErr, fmt.Errorf("scan transport %q: %w", target.Transport, Explain(target, err)))
 		}
 	}
 	if firstErr == nil && unread.Sources != nil {
@@ -155,7 +154,7 @@ func scanAll(ctx context.Context, targets []probe.Target, how mode, visit func(M
 // queueOwners maps the queues of the targets that share a Doctrine table with table to their transports,
 // or to "" if several use the queue. It returns nil for a stream. It also returns nil if a target does
 // not name its queue, because Symfony's default would be a guess.
-func queueOwners(targets []probe.Target, table probe.Target) map[string]string {
+func queueOwners(targets []Target, table Target) map[string]string {
 	owners := map[string]string{}
 	for _, target := range targets {
 		if !target.SameTable(table) {

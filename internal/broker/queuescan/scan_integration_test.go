@@ -14,8 +14,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/redis/go-redis/v9"
 
-	"github.com/messaginginbox/operator/internal/broker/probe"
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/connect"
@@ -30,7 +29,7 @@ func TestMain(m *testing.M) { os.Exit(pgtest.Main(m, pgtest.Options{})) }
 const headersFormat = `{"X-Message-Stamp-Symfony\\Component\\Messenger\\Stamp\\MessageIdStamp":"[{\"id\":\"%s\"}]"}`
 
 // newTable creates a Doctrine failure queue with these pairs of headers and body.
-func newTable(t *testing.T, messages ...[2]string) (probe.Target, *pgx.Conn) {
+func newTable(t *testing.T, messages ...[2]string) (Target, *pgx.Conn) {
 	t.Helper()
 	url := pgtest.Shared(t).NewDatabase(t)
 	conn := pgtest.Connect(t, url)
@@ -46,14 +45,14 @@ func newTable(t *testing.T, messages ...[2]string) (probe.Target, *pgx.Conn) {
 }
 
 // doctrineTarget returns the queue "failed" of a database.
-func doctrineTarget(t testing.TB, url string) probe.Target {
+func doctrineTarget(t testing.TB, url string) Target {
 	t.Helper()
-	return must.Get(probe.NewDoctrineTarget("failed", "doctrine://default?queue_name=failed", probe.Place{},
+	return must.Get(NewDoctrineTarget("failed", "doctrine://default?queue_name=failed", Place{},
 		connect.Config(t, url))).Or(t)
 }
 
 // newStream creates a Redis failure transport.
-func newStream(t *testing.T) (probe.Target, *redis.Client) {
+func newStream(t *testing.T) (Target, *redis.Client) {
 	t.Helper()
 	broker := brokers.RunRedis(t)
 	return redisTarget(t, broker.URL()+"/failed", nil), brokers.Dial(t, broker.URL())
@@ -63,30 +62,30 @@ func newStream(t *testing.T) (probe.Target, *redis.Client) {
 type scanResult struct {
 	IDs        []string // sorted
 	Unreadable int
-	Sources    []queuestate.Source
+	Sources    []dsn.Source
 }
 
 // retryTimeouts repeats read while it times out, as it can on a busy machine.
 func retryTimeouts(read func() error) (err error) {
 	wait.Within(2*time.Minute, 100*time.Millisecond, func() bool {
 		err = read()
-		var failure *queuestate.Failure
+		var failure *Failure
 		return !errors.As(err, &failure) ||
-			failure.Reason != probe.ReasonNoAnswer && !strings.Contains(failure.Message, "no answer in time")
+			failure.Reason != ReasonNoAnswer && !strings.Contains(failure.Message, "no answer in time")
 	})
 	return err
 }
 
 // scanError returns the error of a scan of the target.
-func scanError(t *testing.T, target probe.Target) error {
+func scanError(t *testing.T, target Target) error {
 	t.Helper()
 	return retryTimeouts(func() error {
-		_, err := Scan(t.Context(), []probe.Target{target}, func(Message) error { return nil })
+		_, err := Scan(t.Context(), []Target{target}, func(Message) error { return nil })
 		return err
 	})
 }
 
-func mustScan(t *testing.T, targets ...probe.Target) (result scanResult) {
+func mustScan(t *testing.T, targets ...Target) (result scanResult) {
 	t.Helper()
 	must.Succeed(t, retryTimeouts(func() (err error) {
 		result = scanResult{}
@@ -107,7 +106,7 @@ func TestScan_ReturnsVisitorError(t *testing.T) {
 	failed, _ := newTable(t, [2]string{fmt.Sprintf(headersFormat, "a"), "{}"})
 	visitErr := errors.New("visitor failed")
 	if err := retryTimeouts(func() error {
-		_, err := Scan(t.Context(), []probe.Target{failed}, func(Message) error { return visitErr })
+		_, err := Scan(t.Context(), []Target{failed}, func(Message) error { return visitErr })
 		return err
 	}); !errors.Is(err, visitErr) {
 		t.Errorf("error %v, want the visitor's error", err)
@@ -141,7 +140,7 @@ func TestScan_ReadsEveryQueueOfATableOnce(t *testing.T) {
 	pgtest.Execute(t, conn, `UPDATE messenger_messages SET queue_name = 'another name'`)
 	result := mustScan(t, failed, failed)
 	must.EqualList(t, result.IDs, []string{"a"})
-	must.EqualList(t, result.Sources, []queuestate.Source{{Name: "public.messenger_messages"}})
+	must.EqualList(t, result.Sources, []dsn.Source{{Name: "public.messenger_messages"}})
 }
 
 func TestScan_ReadsTheStartOfOversizedMessages(t *testing.T) {
@@ -175,11 +174,11 @@ func TestScan_ReportsMissingStreamAndContinues(t *testing.T) {
 	outbox, client := newStream(t)
 	failed, _ := newTable(t, [2]string{"[]", symfony.AddSlashes(envelope)})
 	var ids []string
-	sources, err := Scan(t.Context(), []probe.Target{outbox, failed}, func(m Message) error { ids = m.IDs; return nil })
+	sources, err := Scan(t.Context(), []Target{outbox, failed}, func(m Message) error { ids = m.IDs; return nil })
 	must.Fail(t, err, "stream failed", "If the name is wrong", "messenger:setup-transports")
 	must.Equal(t, errors.As(err, new(*UnreadError)), true, "the rest of the scan is complete")
 	must.EqualList(t, ids, []string{id})
-	must.EqualList(t, sources, []queuestate.Source{{Name: "public.messenger_messages"}})
+	must.EqualList(t, sources, []dsn.Source{{Name: "public.messenger_messages"}})
 
 	must.Succeed(t, client.Set(t.Context(), "failed", "no stream", 0).Err())
 	must.Equal(t, errors.As(scanError(t, outbox), new(*UnreadError)), false, "a key of another type is tolerated")
@@ -194,32 +193,32 @@ func TestScan_RefusesToGuessStream(t *testing.T) {
 	entry := &redis.XAddArgs{Stream: "messages", Values: []any{"message", symfony.Entry(symfony.JSON("42"))}}
 	must.Succeed(t, client.XAdd(t.Context(), entry).Err())
 	server := "redis://" + client.Options().Addr
-	target := func(dsn string, place probe.Place) probe.Target {
-		return must.Get(probe.NewTarget("failed", redelivery.Redis, dsn, place)).Or(t)
+	target := func(dsn string, place Place) Target {
+		return must.Get(NewTarget("failed", redelivery.Redis, dsn, place)).Or(t)
 	}
 
 	for _, dsn := range []string{server, server + "/messages", server + "/messages/symfony", server + "?stream=messages"} {
 		var ids []string
-		sources, err := Scan(t.Context(), []probe.Target{target(dsn, probe.Place{})}, func(m Message) error { ids = m.IDs; return nil })
-		must.Fail(t, err, "default stream messages", "observe.queue")
+		sources, err := Scan(t.Context(), []Target{target(dsn, Place{})}, func(m Message) error { ids = m.IDs; return nil })
+		must.Fail(t, err, "default stream messages", "queue.name")
 		must.Equal(t, errors.As(err, new(*UnreadError)), false, "the scan has failed", dsn)
 		must.Equal(t, len(sources), 0, "complete sources", dsn)
 		must.EqualList(t, ids, []string{"42"})
-		mustScan(t, target(dsn, probe.Place{Queue: "messages"}))
+		mustScan(t, target(dsn, Place{Queue: "messages"}))
 	}
 }
 
 func TestScan_FailsOnUnreadableQueue(t *testing.T) {
 	failed, conn := newTable(t)
 	pgtest.Execute(t, conn, `DROP TABLE messenger_messages`)
-	down := must.Get(probe.NewTarget("failed", redelivery.Redis, "redis://:hunter2@127.0.0.1:1/failed", probe.Place{})).Or(t)
-	expectFailure(t, failed, probe.ReasonQueueNotFound)
-	expectFailure(t, down, probe.ReasonUnreachable)
+	down := must.Get(NewTarget("failed", redelivery.Redis, "redis://:hunter2@127.0.0.1:1/failed", Place{})).Or(t)
+	expectFailure(t, failed, ReasonQueueNotFound)
+	expectFailure(t, down, ReasonUnreachable)
 }
 
 func TestScan_DistinguishesTablesBySearchPath(t *testing.T) {
 	url := pgtest.Shared(t).NewDatabase(t)
-	var targets []probe.Target
+	var targets []Target
 	for _, schema := range []string{"t1", "t2"} {
 		inSchema := url + "&options=-csearch_path%3D" + schema
 		pgtest.ExecuteAt(t, inSchema, "CREATE SCHEMA "+schema, symfony.MessagesTable)
@@ -228,5 +227,5 @@ func TestScan_DistinguishesTablesBySearchPath(t *testing.T) {
 		targets = append(targets, target)
 	}
 	must.EqualList(t, mustScan(t, targets...).Sources,
-		[]queuestate.Source{{Name: "t1.messenger_messages"}, {Name: "t2.messenger_messages"}})
+		[]dsn.Source{{Name: "t1.messenger_messages"}, {Name: "t2.messenger_messages"}})
 }

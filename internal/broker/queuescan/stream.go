@@ -11,8 +11,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/messaginginbox/operator/internal/broker/probe"
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/egress"
 	"github.com/messaginginbox/operator/internal/errclass"
 )
@@ -23,21 +22,21 @@ var errNoStream = errors.New("the stream does not exist")
 // scanStream reads a stream and its delayed messages. Symfony writes the next copy of a retried
 // message before it removes the old one, so a message that moves is seen at least once. The end of
 // the stream is read again for delayed messages that became due during the scan.
-func scanStream(ctx context.Context, target probe.Target, details bool, visit func(Message) error) (queuestate.Source, error) {
-	client, err := probe.NewRedis(target)
+func scanStream(ctx context.Context, target Target, details bool, visit func(Message) error) (dsn.Source, error) {
+	client, err := NewRedis(target)
 	if err != nil {
-		return queuestate.Source{}, err
+		return dsn.Source{}, err
 	}
 	defer func() { _ = client.Close() }() // nothing was written
-	replica, err := probe.IsReplica(ctx, client)
+	replica, err := IsReplica(ctx, client)
 	if err != nil {
-		return queuestate.Source{}, err
+		return dsn.Source{}, err
 	}
 
-	stream, delayed, _ := target.StreamKeys()
-	source := queuestate.Source{Name: "stream " + stream, Server: target.Keyspace()}
+	stream, delayed := target.StreamKeys()
+	source := dsn.Source{Name: "stream " + stream, Server: target.Keyspace()}
 	visitEntry := func(row, entry string) error {
-		m := Message{Source: source, Queue: target.Transport, Transport: target.Transport, Row: row, Created: probe.EntryTime(row)}
+		m := Message{Source: source, Queue: target.Transport, Transport: target.Transport, Row: row, Created: EntryTime(row)}
 		readEntry(entry).fill(&m, details)
 		return visit(m)
 	}
@@ -49,7 +48,7 @@ func scanStream(ctx context.Context, target probe.Target, details bool, visit fu
 		_, err = scanEntries(ctx, client, stream, next, visitEntry)
 	}
 	if replica {
-		return source, &queuestate.Failure{
+		return source, &Failure{
 			Reason:  errclass.ReasonReadOnly,
 			Message: target.Broker() + " is a replica and may lack messages: point the URL at its master",
 		}
@@ -57,10 +56,10 @@ func scanStream(ctx context.Context, target probe.Target, details bool, visit fu
 	// Symfony's default stream is usually the work queue. It exists, so its scan would look complete,
 	// and permit deleting the records of the failed messages.
 	if err == nil && target.AssumesDefaultStream() {
-		return source, &queuestate.Failure{
+		return source, &Failure{
 			Reason: errclass.ReasonInvalidURL,
 			Message: "the DSN selects Symfony's default stream " + stream + ", which is usually the work queue: " +
-				"set observe.queue to the name of the transport's stream",
+				"set queue.name to the name of the transport's stream",
 		}
 	}
 	if err == nil && next == "-" {

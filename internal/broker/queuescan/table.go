@@ -14,8 +14,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgtype"
 
-	"github.com/messaginginbox/operator/internal/broker/probe"
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
@@ -53,16 +52,16 @@ SELECT EXISTS (SELECT FROM pg_catalog.pg_attribute WHERE attrelid = $1::text::re
 
 // scanTable reads all queues of a Doctrine table in a single snapshot, so it cannot miss a message
 // that moves from one queue to another during the scan.
-func scanTable(ctx context.Context, target probe.Target, details bool, visit func(Message) error) (queuestate.Source, error) {
+func scanTable(ctx context.Context, target Target, details bool, visit func(Message) error) (dsn.Source, error) {
 	pool, err := target.Open(ctx)
 	if err != nil {
-		return queuestate.Source{}, err
+		return dsn.Source{}, err
 	}
 	defer pool.Close()
 	// Raise the idle timeout too: the server considers the transaction idle while visit handles the
 	// rows that it has already sent.
 	limits := postgres.Limits{StatementTimeout: Timeout, IdleInTransactionTimeout: Timeout}
-	var source queuestate.Source
+	var source dsn.Source
 	var partial error
 	err = limits.Read(ctx, pool, func(tx pgx.Tx) (err error) {
 		var repeatable bool
@@ -109,16 +108,16 @@ func readsAvailableAt(ctx context.Context, tx pgx.Tx, table string, details bool
 }
 
 // tableSource returns the source of a target whose table has this quoted name.
-func tableSource(target probe.Target, quoted string) queuestate.Source {
+func tableSource(target Target, quoted string) dsn.Source {
 	name := strings.ReplaceAll(quoted, `"`, "")
 	if target.InInboxDatabase() {
-		return queuestate.ParseSource(name) // Whatever its name, the source must equal the one parsed from a report.
+		return dsn.ParseSource(name) // Whatever its name, the source must equal the one parsed from a report.
 	}
-	return queuestate.Source{Name: name, Server: target.Broker()}
+	return dsn.Source{Name: name, Server: target.Broker()}
 }
 
 // nameLockHolders replaces a lock timeout with a failure that names the blocking sessions, if it finds them.
-func nameLockHolders(ctx context.Context, q postgres.Querier, target probe.Target, err error) error {
+func nameLockHolders(ctx context.Context, q postgres.Querier, target Target, err error) error {
 	if err == nil || postgres.Classify(err).Reason != errclass.ReasonLockTimeout {
 		return err
 	}
@@ -142,7 +141,7 @@ func nameLockHolders(ctx context.Context, q postgres.Querier, target probe.Targe
 // It locks the table first, because a table that a migration rewrites after the snapshot appears
 // empty. LOCK is the only statement that takes no snapshot, and a role with only column privileges
 // cannot use it.
-func keepSnapshot(ctx context.Context, tx pgx.Tx, target probe.Target) (bool, error) {
+func keepSnapshot(ctx context.Context, tx pgx.Tx, target Target) (bool, error) {
 	name, _ := target.DoctrineTable()
 	_, err := tx.Exec(ctx, "SAVEPOINT before_lock; LOCK TABLE "+name.Sanitize()+" IN ACCESS SHARE MODE; "+
 		"RELEASE before_lock; SET TRANSACTION ISOLATION LEVEL REPEATABLE READ")
@@ -159,11 +158,11 @@ func keepSnapshot(ctx context.Context, tx pgx.Tx, target probe.Target) (bool, er
 type tableReader struct {
 	tx        pgx.Tx
 	query     string
-	source    queuestate.Source
+	source    dsn.Source
 	maxListed int
 }
 
-func newTableReader(tx pgx.Tx, table string, source queuestate.Source, withAvailable bool) tableReader {
+func newTableReader(tx pgx.Tx, table string, source dsn.Source, withAvailable bool) tableReader {
 	available := `'0001-01-01'::timestamp` // the zero time, so that renewal needs no privilege on the column
 	if withAvailable {
 		available = "available_at"
@@ -239,7 +238,7 @@ func (t tableReader) each(
 // lockTable keeps the table from being replaced and returns its quoted name. The error is a
 // *errclass.Failure if a query might miss messages. That includes a table on a standby or one that
 // logical replication fills, because such a copy can lag by days.
-func lockTable(ctx context.Context, tx pgx.Tx, target probe.Target) (string, error) {
+func lockTable(ctx context.Context, tx pgx.Tx, target Target) (string, error) {
 	facts, err := postgres.ReadFacts(ctx, tx)
 	if err != nil {
 		return "", err
@@ -265,7 +264,7 @@ func lockTable(ctx context.Context, tx pgx.Tx, target probe.Target) (string, err
 // TableIsEmpty reports whether the table of a Doctrine transport has no message in any queue. A
 // message that a worker is handling still has its row. A missing table is an error, because it
 // may be in the middle of a restore.
-func TableIsEmpty(ctx context.Context, target probe.Target) (empty bool, err error) {
+func TableIsEmpty(ctx context.Context, target Target) (empty bool, err error) {
 	pool, err := target.Open(ctx)
 	if err != nil {
 		return false, err

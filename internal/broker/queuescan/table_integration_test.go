@@ -10,8 +10,6 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/internal/broker/probe"
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -19,7 +17,7 @@ import (
 )
 
 // queueForRole returns a queue of 500 messages, read by a role that the statements set up.
-func queueForRole(t *testing.T, statements string) probe.Target {
+func queueForRole(t *testing.T, statements string) Target {
 	t.Helper()
 	target := pgtest.Shared(t).NewDatabase(t)
 	pgtest.ExecuteAt(t, target, symfony.MessagesTable,
@@ -59,7 +57,7 @@ func TestScan_ReadsAndReportsPartlyVisibleTable(t *testing.T) {
 			`CREATE SCHEMA {role} AUTHORIZATION {role};
 			CREATE TABLE {role}.messenger_messages (LIKE messenger_messages);
 			GRANT SELECT ON messenger_messages, {role}.messenger_messages TO {role}`,
-			errclass.ReasonAmbiguousTable, "observe.table",
+			errclass.ReasonAmbiguousTable, "queue.table",
 		},
 		"one partition": {
 			renamed + `CREATE TABLE parts (LIKE all_messages) PARTITION BY LIST (queue_name);
@@ -90,7 +88,7 @@ func TestScan_ReadsAndReportsPartlyVisibleTable(t *testing.T) {
 			target := queueForRole(t, test.setUp)
 			err := retryTimeouts(func() error {
 				visited = 0
-				_, err := Scan(t.Context(), []probe.Target{target}, func(m Message) error { visited += len(m.IDs); return nil })
+				_, err := Scan(t.Context(), []Target{target}, func(m Message) error { visited += len(m.IDs); return nil })
 				return err
 			})
 			if test.reason == "" {
@@ -99,7 +97,7 @@ func TestScan_ReadsAndReportsPartlyVisibleTable(t *testing.T) {
 				}
 				return
 			}
-			var failure *queuestate.Failure
+			var failure *Failure
 			if !errors.As(err, &failure) || failure.Reason != test.reason ||
 				!strings.Contains(failure.Message, test.wantText) || visited != visible[name] {
 				t.Errorf("got %d messages and %v, want %d and reason %s containing %q",
@@ -126,7 +124,7 @@ func TestScan_ToleratesInvalidUTF8(t *testing.T) {
 	target := doctrineTarget(t, url)
 	var seen queuestate.Observation
 	if err := retryTimeouts(func() (err error) {
-		seen, err = probe.Probe(t.Context(), target)
+		seen, err = Probe(t.Context(), target)
 		return err
 	}); err != nil || seen.Pending != 5 {
 		t.Errorf("got %+v, %v; want 5 pending", seen, err)

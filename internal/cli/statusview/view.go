@@ -210,13 +210,13 @@ func (v *view) renewal(status *v1alpha1.MessagingInboxStatus) {
 
 func (v *view) transports(transports []v1alpha1.TransportStatus) {
 	v.row()
-	v.row("TRANSPORT", "INBOX", "WINDOW", "LAST RECORD", "OLDEST MESSAGE")
+	v.row("TRANSPORT", "INBOX", "WINDOW", "LAST RECORD")
 	for _, t := range transports {
 		inbox := "-"
 		if t.Covered {
 			inbox = "yes"
 		}
-		v.row(t.Name, inbox, length((*v1alpha1.CompactDuration)(t.Window)), v.when(t.LastRecord), v.when(t.OldestMessage))
+		v.row(t.Name, inbox, length((*v1alpha1.CompactDuration)(t.Window)), v.when(t.LastRecord))
 	}
 }
 

@@ -11,7 +11,6 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/policy"
 )
 
 // Roles names the database roles of the resource's connection URLs. The caller supplies them,
@@ -106,19 +105,18 @@ func minimal(spec *v1alpha1.MessagingInboxSpec, roles Roles) []section {
 	return sections
 }
 
-// queueGrants returns the grants for reading the tables of the Doctrine transports that are probed or
+// queueGrants returns the grants for reading the tables of the Doctrine transports that are
 // scanned through the inbox's connection.
 func queueGrants(spec *v1alpha1.MessagingInboxSpec, role string) (grants []grant) {
 	for i := range spec.Transports {
 		transport := &spec.Transports[i]
-		observe := cmp.Or(transport.Observe, &v1alpha1.ObserveSpec{})
+		queue := cmp.Or(transport.Queue, &v1alpha1.QueueSpec{})
 		scanned := transport.Type == v1alpha1.TransportDoctrine && (transport.Scan == nil || *transport.Scan)
-		isRead := scanned || policy.IsProbed(spec, transport)
-		hasOwnConnection := observe.SecretRef != nil
-		if !isRead || hasOwnConnection {
+		hasOwnConnection := queue.SecretRef != nil
+		if !scanned || hasOwnConnection {
 			continue
 		}
-		name := strings.SplitN(cmp.Or(string(observe.Table), "messenger_messages"), ".", 2)
+		name := strings.SplitN(cmp.Or(string(queue.Table), "messenger_messages"), ".", 2)
 		if len(name) == 2 {
 			grants = append(grants, grant{role, onSchema, quote(name[0]), []string{"USAGE"}})
 		}

@@ -16,7 +16,6 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/broker/probe"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/inbox/drill"
@@ -124,12 +123,12 @@ func (f *fixture) observe(t *testing.T) string {
 
 // probe counts the failed messages, and reads them as a pruning run does.
 func (f *fixture) probe(t *testing.T, config *postgres.Config) string {
-	target := must.Get(probe.NewDoctrineTarget("failed", "doctrine://default?queue_name=failed",
-		probe.Place{}, config)).Or(t)
-	if _, err := probe.Probe(t.Context(), target); err != nil {
-		return probe.Explain(target, err).Error()
+	target := must.Get(queuescan.NewDoctrineTarget("failed", "doctrine://default?queue_name=failed",
+		queuescan.Place{}, config)).Or(t)
+	if _, err := queuescan.Probe(t.Context(), target); err != nil {
+		return queuescan.Explain(target, err).Error()
 	}
-	if _, err := queuescan.Scan(t.Context(), []probe.Target{target}, func(queuescan.Message) error { return nil }); err != nil {
+	if _, err := queuescan.Scan(t.Context(), []queuescan.Target{target}, func(queuescan.Message) error { return nil }); err != nil {
 		return err.Error()
 	}
 	return ""
@@ -200,7 +199,7 @@ const fullSpec = `database: {schema: public, secretRef: {name: db, key: url},
     migrationSecretRef: {name: db, key: m}, pruningSecretRef: {name: db, key: p}}
   transports:
   - {name: orders, type: doctrine, failureTransport: failed}
-  - {name: failed, type: doctrine, inbox: false, redelivery: {maxAge: 24h}, observe: {}}`
+  - {name: failed, type: doctrine, inbox: false, redelivery: {maxAge: 24h}, queue: {}}`
 
 // singleRoleSpec uses the observing role for every operation.
 var singleRoleSpec = regexp.MustCompile(`,\s+(migration|pruning)SecretRef: \{.*?\}`).ReplaceAllString(fullSpec, "")

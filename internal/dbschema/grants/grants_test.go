@@ -30,8 +30,8 @@ func TestSQL_FollowsSpec(t *testing.T) {
   table: {name: records}
   schema: {policy: Verify}
   transports:
-  - {name: orders, type: doctrine, observe: {table: queue.messages}}
-  - {name: mail, type: doctrine, observe: {secretRef: {name: elsewhere}}}`), Roles{Observe: "o", Migrate: "m", Prune: "p"})
+  - {name: orders, type: doctrine, queue: {table: queue.messages}}
+  - {name: mail, type: doctrine, queue: {secretRef: {name: elsewhere}}}`), Roles{Observe: "o", Migrate: "m", Prune: "p"})
 	must.EqualList(t, regexp.MustCompile(`GRANT [^;']*;`).FindAllString(script, -1), []string{
 		`GRANT USAGE ON SCHEMA "shop" TO "o";`,
 		`GRANT SELECT ON TABLE "shop"."records" TO "o";`,

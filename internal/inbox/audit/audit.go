@@ -16,9 +16,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/errclass"
@@ -79,7 +78,7 @@ type Options struct {
 	// Named are the tables that runs scan whatever their schema and columns, in the same form.
 	Named []string
 	// Targets resolves further queues, and may return some along with an error. It can be nil.
-	Targets func() ([]probe.Target, error)
+	Targets func() ([]queuescan.Target, error)
 
 	// List is called for each failed message, with the database's clock. If it is set, the counts of
 	// endangered messages in the Report are not computed.
@@ -152,12 +151,12 @@ type auditor struct {
 	transports []string
 	report     Report
 	leases     lease.Set
-	lastScans  map[queuestate.Source]time.Time // caches leases.LastScan
+	lastScans  map[dsn.Source]time.Time // caches leases.LastScan
 
 	tableMissing bool
 	unprotected  int64 // failed messages, if tableMissing
 
-	sources          []queuestate.Source
+	sources          []dsn.Source
 	queues, unlisted queuescan.Summary
 	failed           int64 // messages with a failure stamp
 	pending          []queuescan.Message
@@ -269,7 +268,7 @@ func (a *auditor) readTable(ctx context.Context, contract dbschema.Contract) (er
 		return err
 	}
 	a.leases = leases
-	a.lastScans = map[queuestate.Source]time.Time{}
+	a.lastScans = map[dsn.Source]time.Time{}
 	return a.readTransports(ctx, contract, observed, reserved)
 }
 
@@ -418,7 +417,7 @@ func (a *auditor) count(m queuescan.Message, handled time.Time) {
 }
 
 // isRenewed reports whether a lease shows a recent scan of a table or stream.
-func (a *auditor) isRenewed(source queuestate.Source) bool {
+func (a *auditor) isRenewed(source dsn.Source) bool {
 	if _, cached := a.lastScans[source]; !cached {
 		a.lastScans[source] = a.leases.LastScan(source)
 	}

@@ -8,17 +8,16 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
 // manifestHints removes advice about manifest fields from errors about tables that no manifest names.
 var manifestHints = strings.NewReplacer(
-	": check observe.table", "",
-	": run the application's migrations or messenger:setup-transports, or check observe.table", "",
-	" (see observe.table)", "")
+	": check queue.table", "",
+	": run the application's migrations or messenger:setup-transports, or check queue.table", "",
+	" (see queue.table)", "")
 
 // scanQueues reads the declared queues, and then the tables that were not among them.
 func (a *auditor) scanQueues(ctx context.Context, config *postgres.Config) error {
@@ -36,7 +35,7 @@ func (a *auditor) scanQueues(ctx context.Context, config *postgres.Config) error
 		if a.hasRead(table) {
 			continue
 		}
-		target, err := probe.NewDoctrineTarget(table, "doctrine://default", found.Place(table), config)
+		target, err := queuescan.NewDoctrineTarget(table, "doctrine://default", found.Place(table), config)
 		if err != nil {
 			return err
 		}
@@ -48,7 +47,7 @@ func (a *auditor) scanQueues(ctx context.Context, config *postgres.Config) error
 		foundByRuns := named || strings.HasPrefix(table, a.schema+".") // Runs scan all tables of the inbox's schema.
 		if checksManifest && hasFailedMessages && !foundByRuns {
 			a.problem("%s has failed messages, but the manifest does not renew their records: "+
-				"set observe.table on its failure transport", table)
+				"set queue.table on its failure transport", table)
 		}
 		if err != nil {
 			cause := cmp.Or(errors.Unwrap(err), err) // The outer error names a transport, but this is a table.
@@ -66,7 +65,7 @@ func (a *auditor) scanQueues(ctx context.Context, config *postgres.Config) error
 }
 
 func (a *auditor) hasRead(table string) bool {
-	return slices.Contains(a.sources, queuestate.ParseSource(table))
+	return slices.Contains(a.sources, dsn.ParseSource(table))
 }
 
 // findTables searches the catalog, unless the options list the tables.
@@ -118,15 +117,15 @@ func (a *auditor) scanDeclared(ctx context.Context) {
 }
 
 // scan reads one table or stream. An error that ends the whole audit is also stored in a.err.
-func (a *auditor) scan(ctx context.Context, target probe.Target) error {
+func (a *auditor) scan(ctx context.Context, target queuescan.Target) error {
 	if a.err != nil {
 		return a.err
 	}
 	target.InboxSchema = a.schema
-	var visited []queuestate.Source // A scan that fails does not return its source.
-	read, err := queuescan.ScanDetails(ctx, []probe.Target{target}, func(m queuescan.Message) error {
+	var visited []dsn.Source // A scan that fails does not return its source.
+	read, err := queuescan.ScanDetails(ctx, []queuescan.Target{target}, func(m queuescan.Message) error {
 		if visited == nil {
-			visited = []queuestate.Source{m.Source}
+			visited = []dsn.Source{m.Source}
 		}
 		a.err = a.visit(ctx, m)
 		return a.err

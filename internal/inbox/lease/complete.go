@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
@@ -53,7 +53,7 @@ func (c Completeness) lifetime() time.Duration {
 }
 
 // completeRows returns the rows of a scan that has read these sources and resulted in this state.
-func (s Set) completeRows(id string, sources []queuestate.Source, state redelivery.ScanState, c Completeness) (rows []row) {
+func (s Set) completeRows(id string, sources []dsn.Source, state redelivery.ScanState, c Completeness) (rows []row) {
 	oldestRecords := sync.OnceValue(c.Oldest)
 	previousScan := s.storedScan(id).state.LastScan
 	for _, transport := range slices.Compact(slices.Sorted(slices.Values(c.Transports))) {
@@ -137,15 +137,15 @@ func (s Set) hasCompleteRow(transport string) bool {
 
 // VouchesFor reports whether some lease vouches for the records of a transport's messages in a source: its
 // last scan read the source, and found that the inbox records the transport.
-func (s Set) VouchesFor(transport string, source queuestate.Source) bool {
+func (s Set) VouchesFor(transport string, source dsn.Source) bool {
 	return slices.ContainsFunc(s.rows, func(r row) bool { return r.kind == kindScan && s.leaseVouchesFor(r.lease, transport, source) })
 }
 
 // leaseVouchesFor reports whether the lease's last scan read all the sources, and its row for the transport
 // has not reached its deadline. It checks the clock, because an operator that is gone records no late scan.
 // Without a source, it is false.
-func (s Set) leaseVouchesFor(id, transport string, sources ...queuestate.Source) bool {
-	missedSource := slices.ContainsFunc(sources, func(source queuestate.Source) bool { return !s.Scanned(id, source) })
+func (s Set) leaseVouchesFor(id, transport string, sources ...dsn.Source) bool {
+	missedSource := slices.ContainsFunc(sources, func(source dsn.Source) bool { return !s.Scanned(id, source) })
 	if len(sources) == 0 || missedSource {
 		return false
 	}

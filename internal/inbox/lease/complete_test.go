@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/must"
 )
@@ -167,7 +167,7 @@ func TestCompleteSince_MovesForward(t *testing.T) {
 		test.event(i)
 		i.Now = i.Now.Add(time.Hour)
 		must.Equal(t, i.CompleteSince("async").Sub(installed), test.since, name)
-		must.Equal(t, i.VouchesFor("async", queuestate.ParseSource(failedTable)), test.renewed, name)
+		must.Equal(t, i.VouchesFor("async", dsn.ParseSource(failedTable)), test.renewed, name)
 	}
 }
 
@@ -194,7 +194,7 @@ func TestCompleteSince_StartsWhenInboxIsEnabled(t *testing.T) {
 func TestRenewed_NeedsScanThatFoundRecord(t *testing.T) {
 	t.Parallel()
 	i := newCompleteInbox()
-	source := queuestate.ParseSource(failedTable)
+	source := dsn.ParseSource(failedTable)
 	i.oldest = map[string]time.Time{}
 	i.scanAfter(0)
 	i.scanAfter(day)

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
@@ -129,7 +129,7 @@ func (s Set) Retention(id string) (longest time.Duration) {
 }
 
 // LastScan returns the latest start of a scan that read the source, in any lease, or the zero time.
-func (s Set) LastScan(source queuestate.Source) (latest time.Time) {
+func (s Set) LastScan(source dsn.Source) (latest time.Time) {
 	for _, r := range s.rows {
 		if r.kind == kindScan && s.Scanned(r.lease, source) {
 			latest = redelivery.Later(latest, r.last)

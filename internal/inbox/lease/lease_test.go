@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/must"
 )
@@ -61,9 +61,9 @@ func store(s Set, id, scope string, sources []string, state redelivery.ScanState
 		Completeness{}))
 }
 
-func parseSources(texts []string) (sources []queuestate.Source) {
+func parseSources(texts []string) (sources []dsn.Source) {
 	for _, text := range texts {
-		sources = append(sources, queuestate.ParseSource(text))
+		sources = append(sources, dsn.ParseSource(text))
 	}
 	return sources
 }
@@ -404,7 +404,7 @@ func TestPublish_RestartsHoldOfMistakenRetention(t *testing.T) {
 			state = redelivery.ScanState{LastScan: noon, Restart: true}
 		}
 		must.Equal(t, fmt.Sprint(set.ScanState(own, "queues")), fmt.Sprint(state), name)
-		must.Equal(t, set.LastScan(queuestate.Source{Name: messages}), noon, name)
+		must.Equal(t, set.LastScan(dsn.Source{Name: messages}), noon, name)
 	}
 }
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
@@ -104,7 +104,7 @@ func (s Set) LastScans() map[string]time.Time {
 
 // Scanned reports whether the last scan of the lease read a source. It is false
 // while the scan state exists twice.
-func (s Set) Scanned(id string, source queuestate.Source) bool {
+func (s Set) Scanned(id string, source dsn.Source) bool {
 	stored := s.storedScan(id)
 	return stored.intact && slices.Contains(stored.sources, sourceRow(source).source())
 }
@@ -112,13 +112,13 @@ func (s Set) Scanned(id string, source queuestate.Source) bool {
 // AdvanceScan returns the writes that replace the lease's scan state with the result of advance. If the
 // scope or the scanned sources have changed, advance receives a state with Restart set.
 func (s Set) AdvanceScan(
-	id, scope string, sources []queuestate.Source,
+	id, scope string, sources []dsn.Source,
 	advance func(state redelivery.ScanState, now time.Time) redelivery.ScanState,
 	complete Completeness,
 ) []Write {
 	var rows []row
 	var names []string
-	for _, source := range slices.Compact(slices.SortedFunc(slices.Values(sources), queuestate.Source.Compare)) {
+	for _, source := range slices.Compact(slices.SortedFunc(slices.Values(sources), dsn.Source.Compare)) {
 		r := sourceRow(source)
 		rows = append(rows, r)
 		names = append(names, r.source())
@@ -145,7 +145,7 @@ func (s Set) AdvanceScan(
 }
 
 // sourceRow returns the row of a source. RowName turns a source outside the inbox's database into a digest.
-func sourceRow(source queuestate.Source) row {
+func sourceRow(source dsn.Source) row {
 	if !source.InInboxDatabase() {
 		return row{kind: kindSource, elsewhere: RowName(source.String())}
 	}

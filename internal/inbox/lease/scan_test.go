@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/must"
 )
@@ -57,10 +57,10 @@ func TestScanState_MergesDuplicates(t *testing.T) {
 	must.Equal(t, fmt.Sprint(set.ScanState(own, "queues")), fmt.Sprint(redelivery.ScanState{
 		LastScan: noon.Add(-5 * day), LastUnreadable: newer.LastUnreadable, LastIgnored: newer.LastIgnored, Restart: true,
 	}))
-	must.Equal(t, set.Scanned(own, queuestate.ParseSource(messages)), false, "before the repair")
+	must.Equal(t, set.Scanned(own, dsn.ParseSource(messages)), false, "before the repair")
 	set = store(set, own, "queues", []string{messages, stream}, newer)
-	must.Equal(t, set.Scanned(own, queuestate.ParseSource(messages)) && set.Scanned(own, queuestate.ParseSource(stream)), true, "after the repair")
-	must.Equal(t, set.Scanned(own, queuestate.ParseSource("public.failed")) || set.Scanned(other, queuestate.ParseSource(messages)), false)
+	must.Equal(t, set.Scanned(own, dsn.ParseSource(messages)) && set.Scanned(own, dsn.ParseSource(stream)), true, "after the repair")
+	must.Equal(t, set.Scanned(own, dsn.ParseSource("public.failed")) || set.Scanned(other, dsn.ParseSource(messages)), false)
 }
 
 func TestAdvanceScan_ReusesSurplusRows(t *testing.T) {
@@ -150,8 +150,8 @@ func TestScanState_IgnoresDuplicateWithoutScanTime(t *testing.T) {
 func TestLastScan_IsLatestScanOfSourceInAnyLease(t *testing.T) {
 	set := setOf(0, slices.Concat(
 		scannedAgo(own, week, messages), scannedAgo(other, day, messages), scannedAgo(third, time.Hour, stream))...)
-	must.Equal(t, set.LastScan(queuestate.Source{Name: messages}), noon.Add(-day))
-	must.Equal(t, set.LastScan(queuestate.Source{Name: "public.failed"}), time.Time{})
+	must.Equal(t, set.LastScan(dsn.Source{Name: messages}), noon.Add(-day))
+	must.Equal(t, set.LastScan(dsn.Source{Name: "public.failed"}), time.Time{})
 }
 
 func TestLastScans_ListsUnexpiredLeasesWithQueues(t *testing.T) {

@@ -3,12 +3,12 @@ package lease
 import (
 	"slices"
 
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 )
 
 // SourcesChanged reports whether the last scan of the lease read other sources than these. It is false
 // before the first scan, and while the scan state exists twice.
-func (s Set) SourcesChanged(id string, sources []queuestate.Source) bool {
+func (s Set) SourcesChanged(id string, sources []dsn.Source) bool {
 	stored := s.storedScan(id)
 	var names []string
 	for _, source := range sources {

@@ -14,7 +14,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/redelivery"
@@ -136,7 +136,7 @@ func (t Table) Publish(ctx context.Context, db postgres.Beginner, c lease.Claim)
 // AdvanceScan atomically replaces the lease's scan state with the result of advance, which also
 // receives the database's clock. See lease.Set.AdvanceScan. It provides complete.Oldest, and needs the
 // same privileges as Publish.
-func (t Table) AdvanceScan(ctx context.Context, db postgres.Beginner, id, scope string, sources []queuestate.Source,
+func (t Table) AdvanceScan(ctx context.Context, db postgres.Beginner, id, scope string, sources []dsn.Source,
 	advance func(state redelivery.ScanState, now time.Time) redelivery.ScanState, complete lease.Completeness,
 ) error {
 	return t.write(ctx, db, id, func(s lease.Set, tx pgx.Tx) []lease.Write {

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/credentials"
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/postgres"
@@ -103,12 +103,12 @@ func (e Env) Handlers() ([]*postgres.Config, error) {
 }
 
 // Target resolves a queue and its credentials.
-func (e Env) Target(queue Queue, inboxSchema string) (probe.Target, error) {
-	observe := &queue.Observe
-	if observe.SecretRef != nil {
-		observe.SecretRef = &v1alpha1.SecretKeyReference{Name: queue.EnvPrefix + URLSuffix}
+func (e Env) Target(queue Queue, inboxSchema string) (queuescan.Target, error) {
+	spec := &queue.Spec
+	if spec.SecretRef != nil {
+		spec.SecretRef = &v1alpha1.SecretKeyReference{Name: queue.EnvPrefix + URLSuffix}
 	}
-	observe.CASecretRef, observe.ClientCertificateSecretRef = e.certificates(queue.EnvPrefix)
+	spec.CASecretRef, spec.ClientCertificateSecretRef = e.certificates(queue.EnvPrefix)
 	return e.resolver().Target(queue.Queue, inboxSchema)
 }
 

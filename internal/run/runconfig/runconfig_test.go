@@ -23,7 +23,7 @@ func parse(t *testing.T, spec string) *v1alpha1.MessagingInbox {
 
 func TestArgs_RoundTripWithoutDollarSigns(t *testing.T) {
 	inbox := parse(t, `pruning: {maxReplicaLag: 30s}, transports: [
-		{name: '\$(INBOX_DATABASE_URL)', type: amqp, failureTransport: f}, {name: f, type: doctrine, observe: {queue: $$}}]`)
+		{name: '\$(INBOX_DATABASE_URL)', type: amqp, failureTransport: f}, {name: f, type: doctrine, queue: {name: $$}}]`)
 	prune, table := ForPrune(policy.Evaluate(inbox, &policy.Facts{}, time.Now())), Contract(&inbox.Spec)
 	for _, config := range []Config{prune, ForMigrate(table, dbschema.Plan{})} {
 		args := config.Args()
@@ -59,7 +59,7 @@ func TestQueues_HaveDistinctVariables(t *testing.T) {
 }
 
 func TestForScan_OrdersScannedQueues(t *testing.T) {
-	const observed = "inbox: false, observe: {secretRef: {name: s}}"
+	const observed = "inbox: false, queue: {secretRef: {name: s}}"
 	for name, test := range map[string]struct{ transports, want string }{
 		"outbox before failure transport": {`
 			{name: a, type: amqp, failureTransport: f, outbox: o},
@@ -106,7 +106,7 @@ func TestForScan_OrdersScannedQueues(t *testing.T) {
 			{name: b, type: amqp, inbox: false, outbox: f},
 			{name: f, type: doctrine, ` + observed + `}`, ""},
 		"work queue": {`
-			{name: a, type: redis, observe: {secretRef: {name: s}}}`, ""},
+			{name: a, type: redis, queue: {secretRef: {name: s}}}`, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var names []string

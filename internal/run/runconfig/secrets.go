@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/credentials"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
@@ -21,7 +21,7 @@ type Connections interface {
 	// Database returns the connection of the run's role to the inbox's database.
 	Database() (*postgres.Config, error)
 	// Target returns the connection to a queue.
-	Target(queue Queue, inboxSchema string) (probe.Target, error)
+	Target(queue Queue, inboxSchema string) (queuescan.Target, error)
 }
 
 // Connections reads the Secrets that are mounted in dir, or the environment if c references none.
@@ -76,6 +76,6 @@ func (m mounted) Database() (*postgres.Config, error) {
 
 // Target connects to a queue in the inbox's database with spec.database.secretRef, because the
 // pruning role might lack the privilege to read messages.
-func (m mounted) Target(queue Queue, inboxSchema string) (probe.Target, error) {
+func (m mounted) Target(queue Queue, inboxSchema string) (queuescan.Target, error) {
 	return m.resolver.Target(queue.Queue, inboxSchema)
 }

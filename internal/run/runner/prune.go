@@ -6,9 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
@@ -66,12 +65,12 @@ func prunerOptions(config runconfig.Config, env runconfig.Connections, missingTa
 			Policy: prune.Renewal.Policy, Scope: prune.Renewal.Scope, MaxAge: prune.Renewal.MaxAge,
 			MaxDowntime: prune.Renewal.MaxDowntime, FailureQueues: prune.FailureQueues,
 			Recorded: prune.Recorded, Collected: prune.Renewal.Collected,
-			Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]queuestate.Source, error) {
+			Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]dsn.Source, error) {
 				targets, unresolved := ScanTargets(config, env, pruneLimits())
 				sources, err := queuescan.Scan(ctx, targets, visit)
 				return sources, cmp.Or(unresolved, err)
 			},
-			ScanUndeclared: func(ctx context.Context, read []string, visit func(queuescan.Message) error) ([]queuestate.Source, error) {
+			ScanUndeclared: func(ctx context.Context, read []string, visit func(queuescan.Message) error) ([]dsn.Source, error) {
 				inbox, err := env.Target(runconfig.InboxQueue, config.Table.Schema)
 				if err != nil {
 					return nil, fmt.Errorf("find the queue tables: %s", postgres.Classify(err).Message)
@@ -93,7 +92,7 @@ func prunerOptions(config runconfig.Config, env runconfig.Connections, missingTa
 // and returns the first such error.
 func ScanTargets(
 	config runconfig.Config, env runconfig.Connections, limits postgres.Limits,
-) (targets []probe.Target, firstErr error) {
+) (targets []queuescan.Target, firstErr error) {
 	for _, queue := range config.Prune.Queues {
 		target, err := env.Target(queue, config.Table.Schema)
 		if err != nil {

@@ -108,10 +108,10 @@ func (s *section) compare(object any) ([]Difference, error) {
 		value, _, _ := unstructured.NestedFieldNoCopy(content, strings.Split(path, ".")...) // nil if absent
 		return value
 	}
-	isUnobserved := get("scan") == false && get("observe") == nil
+	isUnscanned := get("scan") == false && get("queue") == nil
 	var differences []Difference
 	for _, f := range s.fields {
-		isUnused := isUnobserved && strings.HasPrefix(f.path, "observe.")
+		isUnused := isUnscanned && strings.HasPrefix(f.path, "queue.")
 		if f.match == nil || isUnused {
 			continue
 		}

@@ -156,7 +156,6 @@ func Import(config *messenger.Configuration, options Options) (*Result, error) {
 	r.addTodos()
 	r.offerPeriod()
 	r.noteAssumptions()
-	r.noteOptionalProbes()
 	return r, nil
 }
 

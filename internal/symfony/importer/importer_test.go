@@ -60,7 +60,7 @@ func TestImport_ObservesAMQPTransportOnlyIfItHasQueue(t *testing.T) {
 		"dsn: 'amqp://h?queues[q][flags]=2', options: {queues: false}": true,
 	} {
 		result, _ := render(t, load(t, "a: {"+transport+"}"), Options{})
-		must.Equal(t, result.Spec.Transports[0].Observe != nil, observed, transport)
+		must.Equal(t, result.Spec.Transports[0].Queue != nil, observed, transport)
 	}
 }
 
@@ -81,7 +81,7 @@ func TestImport_IsIndependentOfRedisPassword(t *testing.T) {
 
 func TestImport_TakesNoQueueNameFromAuthOption(t *testing.T) {
 	result, _ := render(t, load(t, "a: 'redis://h:6379/orders?auth=a@b/c'"), Options{})
-	must.Equal(t, result.Spec.Transports[0].Observe.Queue, "orders")
+	must.Equal(t, result.Spec.Transports[0].Queue.Name, "orders")
 }
 
 func TestImport_AssertsAbsenceOnlyIfComplete(t *testing.T) {
@@ -248,7 +248,7 @@ func TestImport_SharesSecretsPerBroker(t *testing.T) {
 	result, text := render(t, config, Options{Name: "s", Namespace: "shop"})
 	var names []string
 	for _, transport := range result.Spec.Transports {
-		names = append(names, transport.Observe.SecretRef.Name)
+		names = append(names, transport.Queue.SecretRef.Name)
 	}
 	must.Equal(t, strings.Join(names, " "), "s-amqp s-amqp s-amqp-2 s-redis s-redis s-redis-2 s-database-2 s-redis")
 	must.Equal(t, strings.Count(result.Messages(), "kubectl create secret"), 6)
@@ -359,11 +359,11 @@ func TestCompare_ReportsUnsafeDifferences(t *testing.T) {
 		{doctrine + ", retry_strategy: {jitter: 1}", "type: doctrine", ""}, // accepted by the annotation
 		{doctrine + ", outbox: 'redis://h'", "type: doctrine", "a/outbox a.outbox"},
 		{doctrine, "type: doctrine}, {name: b, type: amqp", "b"},
-		{"dsn: 'doctrine://default?table_name=T'", "type: doctrine", "a/observe.table"},
-		{"dsn: 'doctrine://default?table_name=T'", "type: doctrine, observe: {table: app.t}", ""},
-		{"dsn: 'doctrine://other'", "type: doctrine", "a/observe.secretRef.name"},
+		{"dsn: 'doctrine://default?table_name=T'", "type: doctrine", "a/queue.table"},
+		{"dsn: 'doctrine://default?table_name=T'", "type: doctrine, queue: {table: app.t}", ""},
+		{"dsn: 'doctrine://other'", "type: doctrine", "a/queue.secretRef.name"},
 		{"dsn: 'doctrine://other'", "type: doctrine, scan: false", ""},
-		{"dsn: 'redis://h/new'", "type: redis, observe: {secretRef: {name: r}, queue: old}", "a/observe.queue"},
+		{"dsn: 'redis://h/new'", "type: redis, queue: {secretRef: {name: r}, queue: old}", "a/queue.name"},
 	} {
 		resources := must.Get(manifest.Parse("m", []byte(`apiVersion: messaginginbox.dev/v1alpha1
 kind: MessagingInbox

@@ -40,7 +40,7 @@ func (r *Result) importTransport(t *messenger.Transport) *section {
 	if t.Type.HasBroker() || syncRetries {
 		r.importRetries(s, t)
 	}
-	r.importObserve(s, t)
+	r.importQueue(s, t)
 	return s
 }
 
@@ -144,9 +144,9 @@ func intOrString(number float64) any {
 	return strconv.FormatFloat(number, 'f', -1, 64)
 }
 
-// importObserve tells the operator where the queue is. A scan of the wrong table or stream would
+// importQueue tells the operator where the queue is. A scan of the wrong table or stream would
 // find no waiting message, and so permit deleting records that are still needed.
-func (r *Result) importObserve(s *section, t *messenger.Transport) {
+func (r *Result) importQueue(s *section, t *messenger.Transport) {
 	queues := t.Queues()
 	isDoctrine := t.Type == redelivery.Doctrine
 	isOutsidePostgreSQL := isDoctrine && r.config.Doctrine.OtherDatabase(t.Connection()) != ""
@@ -154,7 +154,10 @@ func (r *Result) importObserve(s *section, t *messenger.Transport) {
 	case r.Unsupported != nil || isOutsidePostgreSQL:
 		s.set("scan", !isDoctrine, true, equal)
 		return
-	case len(queues) == 0 || t.Type == redelivery.SQS || t.Type == redelivery.Beanstalkd: // no probe
+	case len(queues) == 0 || !isDoctrine && t.Type != redelivery.Redis: // no scan
+		return
+	case !isDoctrine && !r.config.IsFailureTransport(t) &&
+		!slices.ContainsFunc(r.config.Transports, func(o *messenger.Transport) bool { return o.Outbox.Text() == t.Name }): // a Redis work queue
 		return
 	case len(queues) > 1:
 		r.note("Transport %q is not observed, because it consumes more than one queue.", t.Name)
@@ -163,25 +166,20 @@ func (r *Result) importObserve(s *section, t *messenger.Transport) {
 		r.note("Transport %q is not observed, because its options select the server. Move them into the DSN.", t.Name)
 		return
 	case !isDoctrine:
-		s.url = brokerURL(t)
-		s.set("observe.secretRef.name", r.secretFor(string(t.Type), t.BrokerID(), s.url), "", nil)
+		s.url = "the DSN of " + t.Name
+		s.set("queue.secretRef.name", r.secretFor(string(t.Type), t.BrokerID(), s.url), "", nil)
 	case t.Connection() != r.inbox.Connection:
 		s.url = "the URL of the Doctrine connection of " + t.Name
-		s.set("observe.secretRef.name", r.secretFor("database", t.Connection(), s.url), "", present)
+		s.set("queue.secretRef.name", r.secretFor("database", t.Connection(), s.url), "", present)
 	}
 	queue := queues[0]
-	s.set("observe.queue", r.name(queue.Name), "", equalIfSet)
-	// Always write the group. Transports on one server share a Secret, whose DSN may name the group of
-	// another transport.
-	if queue.Group.IsSet() {
-		s.set("observe.group", r.name(queue.Group), "", equalIfSet)
-	}
+	s.set("queue.name", r.name(queue.Name), "", equalIfSet)
 	if queue.Table.IsSet() {
 		table := strings.ToLower(queue.Table.Text())
 		if !tableName.MatchString(table) {
 			r.reject(queue.Table, notTableName)
 		}
-		s.set("observe.table", table, messenger.DefaultQueueTable, sameTable)
+		s.set("queue.table", table, messenger.DefaultQueueTable, sameTable)
 	}
 }
 
@@ -191,29 +189,6 @@ func (r *Result) name(value messenger.Value) string {
 		r.reject(value, "has no usable queue name. Check that its credentials are URL-encoded.")
 	}
 	return text
-}
-
-func brokerURL(t *messenger.Transport) string {
-	if t.Type == redelivery.AMQP {
-		return "the management URL for " + t.Name + ": http://USER:PASSWORD@HOST:15672?vhost=VHOST"
-	}
-	return "the DSN of " + t.Name
-}
-
-// noteOptionalProbes says how to do without RabbitMQ's management API, which is often closed to applications.
-// It omits failure transports, whose probe is the only check of their declared maxAge.
-func (r *Result) noteOptionalProbes() {
-	var names []string
-	for i, t := range r.config.Transports {
-		isObserved := r.Spec.Transports[i].Observe != nil
-		if t.Type == redelivery.AMQP && isObserved && !r.config.IsFailureTransport(t) {
-			names = append(names, strconv.Quote(t.Name))
-		}
-	}
-	if len(names) > 0 {
-		r.note("Probing a work queue is optional. If you cannot use RabbitMQ's management API, remove observe from %s. "+
-			"A backlog or a longer broker timeout then no longer postpones deletion.", strings.Join(names, ", "))
-	}
 }
 
 // Relevant returns the names of the transports that affect the required retention.

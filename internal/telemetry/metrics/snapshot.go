@@ -59,10 +59,6 @@ type Transport struct {
 	Outbox, Failure, Scanned bool
 	// MaxAge is the declared maximum age of a message in a failure transport.
 	MaxAge *time.Duration
-	// Observed reports whether the last probe succeeded.
-	Observed *bool
-	// Pending and Stuck count the messages by state.
-	Pending, Stuck *int64
 	// OldestAge is the age of the oldest waiting message.
 	OldestAge *time.Duration
 }

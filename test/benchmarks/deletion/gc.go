@@ -10,9 +10,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
@@ -176,7 +175,7 @@ func (b *benchmark) passDay(ctx context.Context, conn *pgx.Conn, s setup) error 
 	if err != nil {
 		return err
 	}
-	queue, err := probe.NewDoctrineTarget("failed", "doctrine://default", probe.Place{}, config)
+	queue, err := queuescan.NewDoctrineTarget("failed", "doctrine://default", queuescan.Place{}, config)
 	if err != nil {
 		return err
 	}
@@ -185,8 +184,8 @@ func (b *benchmark) passDay(ctx context.Context, conn *pgx.Conn, s setup) error 
 	options.Renewal = &pruner.Renewal{
 		Scope:  "orders",
 		Policy: redelivery.RenewalPolicy{Interval: time.Hour, Threshold: 12 * time.Hour, Lag: 48 * time.Hour},
-		Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]queuestate.Source, error) {
-			return queuescan.Scan(ctx, []probe.Target{queue}, visit)
+		Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]dsn.Source, error) {
+			return queuescan.Scan(ctx, []queuescan.Target{queue}, visit)
 		},
 	}
 	_, err = prune(ctx, conn, options)

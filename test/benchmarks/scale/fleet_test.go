@@ -39,8 +39,8 @@ const (
   - {name: failed, type: doctrine, inbox: false, redelivery: {maxAge: 48h}}`
 	// observedTransports are those of prepare.md, as inbox import writes them.
 	observedTransports = `
-  - {name: async, type: doctrine, failureTransport: failed, observe: {queue: default}}
-  - {name: failed, type: doctrine, inbox: false, observe: {queue: failed}}`
+  - {name: async, type: doctrine, failureTransport: failed, queue: {name: default}}
+  - {name: failed, type: doctrine, inbox: false, queue: {name: failed}}`
 )
 
 // fleet is a set of resources spread over databases and namespaces, each with its own Secret and table.

@@ -1,31 +1,29 @@
-package probe
+package queuescan
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"crypto/tls"
-	"encoding/hex"
 	"fmt"
 	"net/url"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/messaginginbox/operator/internal/broker/dsn"
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/egress"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/internal/tlscert"
 )
 
+// DefaultTimeout limits one request to a broker.
+const DefaultTimeout = 3 * time.Second
+
 // Place locates a transport's messages on its broker. Empty fields are taken from the URL, then from
 // Symfony's defaults.
 type Place struct {
 	Queue string `json:"queue,omitempty"` // queue or Redis stream
-	Group string `json:"group,omitempty"` // Redis
 	Table string `json:"table,omitempty"` // Doctrine: "table" or "schema.table"
 }
 
@@ -39,8 +37,6 @@ type Target struct {
 	Place Place
 	// InboxSchema is the schema of the inbox table, if known. See HoldTable.
 	InboxSchema string
-	// RedeliverTimeout is the time after which a delivered Doctrine or Redis message counts as stuck.
-	RedeliverTimeout time.Duration
 	// LargestReply limits the size of a Redis reply, in bytes. If 0, the limit is 4 MiB.
 	LargestReply int64
 	// Timeout limits one probe. For a Doctrine transport, it starts after the login.
@@ -54,7 +50,6 @@ type Target struct {
 	dsn      *dsn.DSN
 	database *postgres.Config // set for Doctrine transports
 
-	managementPort string // set only by tests, to replace the default port of an AMQP DSN's management API
 }
 
 // Access holds the parts of a broker connection that do not come from its URL. All are optional.
@@ -71,13 +66,12 @@ func (a Access) tlsConfig() *tls.Config {
 	return &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: a.CA.Pool(), GetClientCertificate: a.Client.TLS}
 }
 
-// NewTarget creates a Target from a transport's DSN or, for AMQP, a RabbitMQ management API URL. For
-// Doctrine, use NewDoctrineTarget. Errors are of type *Failure.
+// NewTarget creates a Target from a transport's DSN. For Doctrine, use NewDoctrineTarget. Errors are of type *Failure.
 func NewTarget(name string, transportType redelivery.Type, rawURL string, place Place) (Target, error) {
 	rawURL = strings.TrimSpace(rawURL)
 	target := Target{
 		Transport: name, Type: transportType, Place: place, rawURL: rawURL, dsn: dsn.Parse(rawURL),
-		RedeliverTimeout: redelivery.RedeliverTimeout.Default, Timeout: DefaultTimeout,
+		Timeout: DefaultTimeout,
 	}
 	needsURL := transportType != redelivery.Doctrine // Doctrine's DSN is optional and has no credentials.
 	if needsURL && isAmbiguous(transportType, rawURL) {
@@ -85,16 +79,13 @@ func NewTarget(name string, transportType redelivery.Type, rawURL string, place 
 			"the URL is ambiguous: in a user name, password or option write @ as %%40, / as %%2F, ? as %%3F, "+
 				"# as %%23 and , as %%2C")
 	}
-	fitsType := target.dsn.Type == transportType || target.isManagementURL()
+	fitsType := target.dsn.Type == transportType
 	if needsURL && !fitsType {
 		return Target{}, failed(ReasonInvalidURL,
 			"the URL is not valid for a transport of type %s: use the transport's DSN", transportType)
 	}
 	if needsURL && target.dsn.HasInvalidPort() {
 		return Target{}, failed(ReasonInvalidURL, "the URL's port is not a number: check that the URL is complete")
-	}
-	if timeout := target.duration(redelivery.RedeliverTimeout); timeout != nil {
-		target.RedeliverTimeout = *timeout
 	}
 	return target, nil
 }
@@ -105,14 +96,6 @@ func (t Target) Broker() string {
 		return t.database.String()
 	}
 	return t.dsn.Scheme + "://" + t.hosts()
-}
-
-// dialed describes, for messages, the address to which a probe connects.
-func (t Target) dialed() string {
-	if t.Type == redelivery.AMQP {
-		return "the management API at " + t.managementAddress()
-	}
-	return t.Broker()
 }
 
 // hostname returns the URL's host without its port.
@@ -132,13 +115,6 @@ func (t Target) brokerKey() string {
 		return t.database.Fingerprint()
 	}
 	return fmt.Sprintf("%q %t", []string{t.Dialer.Scope(t.hosts()), t.Broker(), t.masterName()}, t.usesRedisTLS())
-}
-
-// timesOutAlone reports whether t can time out while other targets on its broker respond, because
-// of a locked table or one dead cluster node.
-func (t Target) timesOutAlone() bool {
-	isRedisCluster := t.Type == redelivery.Redis && t.isCluster()
-	return t.database != nil || isRedisCluster
 }
 
 // String returns the transport name and broker address, without credentials.
@@ -161,72 +137,6 @@ func (t Target) subOptions(name string) map[string]string {
 		}
 	}
 	return values
-}
-
-// Declared returns the DSN options that affect the redelivery window. For most transport types,
-// Symfony prefers them to the options in its configuration.
-func (t Target) Declared() queuestate.Declared {
-	declared := queuestate.Declared{}
-	for _, setting := range t.Type.Settings() {
-		if setting.Option == "" {
-			continue
-		}
-		if duration := t.duration(setting); duration != nil {
-			declared[setting] = *duration
-		}
-	}
-	return declared
-}
-
-// DeclareRedeliverTimeout sets RedeliverTimeout to the value that the resource's spec declares. If
-// the DSN also sets a timeout, the larger value applies.
-func (t *Target) DeclareRedeliverTimeout(declared time.Duration) {
-	if t.duration(redelivery.RedeliverTimeout) == nil {
-		t.RedeliverTimeout = declared
-	}
-	t.RedeliverTimeout = max(t.RedeliverTimeout, declared)
-}
-
-// duration returns a setting's value in the DSN, or nil if it is missing or invalid.
-func (t Target) duration(setting *redelivery.Definition) *time.Duration {
-	option := t.durationOption(setting.Option, setting.Unit)
-	if setting.Addend == "" {
-		return option
-	}
-	addend := t.durationOption(setting.Addend, setting.Unit)
-	if option == nil && addend == nil {
-		return nil
-	}
-	return new(setting.With(option, addend))
-}
-
-// durationOption parses a DSN option as a number of units. It returns nil if the option is missing or
-// invalid.
-func (t Target) durationOption(option string, unit time.Duration) *time.Duration {
-	number, err := strconv.ParseFloat(t.option(option, ""), 64)
-	// Reject more than 100 years, which is a mistake and could overflow.
-	if err != nil || number < 0 || number*unit.Seconds() > (100*365*24*time.Hour).Seconds() {
-		return nil
-	}
-	duration := time.Duration(number * float64(unit))
-	return &duration
-}
-
-// identity returns a digest of every input of a probe, including credentials and CAs.
-func (t Target) identity() string {
-	digest := sha256.Sum256(fmt.Appendf(nil, "%q", []any{
-		t.Transport, t.Type, t.rawURL, t.Place, t.RedeliverTimeout, t.brokerKey(),
-		t.CA.Digest(), t.Client.Digest(), t.SentinelUsername, t.SentinelPassword,
-	}))
-	return hex.EncodeToString(digest[:])
-}
-
-func identityOf(targets []Target) []string {
-	identities := make([]string, len(targets))
-	for i, target := range targets {
-		identities[i] = target.identity()
-	}
-	return identities
 }
 
 // nextNode matches the start of each additional address in a Redis cluster DSN.

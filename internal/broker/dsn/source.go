@@ -1,4 +1,4 @@
-package queuestate
+package dsn
 
 import "strings"
 

@@ -1,20 +1,16 @@
-package probe
+package queuescan
 
 import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
-	"github.com/jackc/pgx/v5/pgtype"
 
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/redelivery"
@@ -73,69 +69,8 @@ func (t Target) HoldTable(ctx context.Context, tx pgx.Tx) (string, error) {
 	return postgres.HoldTable(ctx, tx, name, "")
 }
 
-// maxCountedRows limits the work per probe. The oldest rows are counted, so their age is exact.
-const maxCountedRows = 100_000
-
-// countMessagesSQL counts one queue's rows by state. Symfony stores UTC times without a zone, and
-// marks a row for deletion by setting delivered_at to the year 9999.
-const countMessagesSQL = `
-	WITH now AS MATERIALIZED (SELECT (clock_timestamp() AT TIME ZONE 'UTC')::timestamp(0) AS clock),
-	oldest AS (
-		SELECT id, available_at, delivered_at FROM %s
-		WHERE queue_name = $1 AND (delivered_at IS NULL OR delivered_at < '9999-01-01')
-		ORDER BY available_at LIMIT $3)
-	SELECT count(*) FILTER (WHERE delivered_at IS NULL AND available_at <= clock),
-	       count(*) FILTER (WHERE delivered_at >= clock - $2::interval),
-	       count(*) FILTER (WHERE delivered_at < clock - $2::interval),
-	       min(available_at) FILTER (WHERE delivered_at IS NOT NULL OR available_at <= clock) AT TIME ZONE 'UTC',
-	       coalesce((SELECT left(id::text, 40) FROM oldest, now WHERE delivered_at IS NOT NULL OR available_at <= clock
-	                 ORDER BY available_at, id LIMIT 1), ''),
-	       pg_is_in_recovery()
-	FROM now, oldest`
-
-// probeDoctrine counts the rows of one queue in the messages table.
-func probeDoctrine(ctx context.Context, target Target) (seen queuestate.Observation, err error) {
-	pool, err := target.Open(ctx)
-	if err != nil {
-		return seen, err
-	}
-	defer pool.Close()
-	// The login has its own timeout, which can be longer than a probe may take.
-	ctx, cancel := context.WithTimeout(ctx, target.Timeout)
-	defer cancel()
-	var (
-		oldest  *time.Time
-		replica bool
-	)
-	_, queue := target.DoctrineTable()
-	// Let the server time out before the probe does, because its error names the cause.
-	limits := postgres.Limits{StatementTimeout: target.Timeout * 2 / 3, LockTimeout: target.Timeout / 6}
-	err = limits.Read(ctx, pool, func(tx pgx.Tx) (err error) {
-		held, err := target.HoldTable(ctx, tx)
-		if err != nil {
-			return err
-		}
-		if _, err = tx.Exec(ctx, "SET LOCAL max_parallel_workers_per_gather = 0"); err != nil {
-			return err
-		}
-		stuckAfter := pgtype.Interval{Microseconds: target.RedeliverTimeout.Microseconds(), Valid: true}
-		return tx.QueryRow(ctx, fmt.Sprintf(countMessagesSQL, held), queue, stuckAfter, maxCountedRows).
-			Scan(&seen.Pending, &seen.InFlight, &seen.Stuck, &oldest, &seen.OldestRow, &replica)
-	})
-	if oldest != nil {
-		seen.UpdateOldest(*oldest)
-	}
-	if seen.Pending+seen.InFlight+seen.Stuck >= maxCountedRows {
-		seen.AddGap(fmt.Sprintf("only the oldest %d messages were counted", maxCountedRows))
-	}
-	if replica {
-		seen.AddGap("the server is a read-only replica and may lack messages: point the URL at the primary")
-	}
-	return seen, err
-}
-
 // explainDoctrine converts a database error into a Failure that names the table where possible.
-func explainDoctrine(target Target, err error) *queuestate.Failure {
+func explainDoctrine(target Target, err error) *Failure {
 	name, _ := target.DoctrineTable()
 	table := name.Sanitize()
 	var response *pgconn.PgError
@@ -143,7 +78,7 @@ func explainDoctrine(target Target, err error) *queuestate.Failure {
 		switch response.Code {
 		case "42703": // undefined_column
 			return failed(ReasonQueueNotFound,
-				"%s lacks %s of a Symfony Doctrine transport table: add it, or correct observe.table", table, missingColumn(response.Message))
+				"%s lacks %s of a Symfony Doctrine transport table: add it, or correct queue.table", table, missingColumn(response.Message))
 		case "42501": // insufficient_privilege
 			if len(name) == 2 && strings.Contains(response.Message, "for schema") {
 				return failed(ReasonPermissionDenied,
@@ -159,16 +94,16 @@ func explainDoctrine(target Target, err error) *queuestate.Failure {
 	switch {
 	case errors.Is(err, postgres.ErrNotFound):
 		return failed(ReasonQueueNotFound,
-			"%s has no table %s: run the application's migrations or messenger:setup-transports, or check observe.table",
+			"%s has no table %s: run the application's migrations or messenger:setup-transports, or check queue.table",
 			target.Broker(), table)
 	case errors.Is(err, context.DeadlineExceeded) && inLogin:
 		failure.Reason = ReasonNoAnswer // The message names the connection timeout.
 	case errors.Is(err, context.DeadlineExceeded):
 		return failed(ReasonNoAnswer, "%s did not answer within %s", target.Broker(), target.Timeout)
 	case failure.Reason == errclass.ReasonSchemaMismatch, failure.Reason == errclass.ReasonAmbiguousTable:
-		failure.Message += " (see observe.table)"
+		failure.Message += " (see queue.table)"
 	}
-	return &queuestate.Failure{Reason: failure.Reason, Message: failure.Message}
+	return &Failure{Reason: failure.Reason, Message: failure.Message}
 }
 
 var quotedColumn = regexp.MustCompile(`"(id|body|headers|queue_name|created_at|available_at|delivered_at)"`)

@@ -1,4 +1,4 @@
-package probe
+package queuescan
 
 import (
 	"cmp"
@@ -26,15 +26,15 @@ func init() { redis.SetLogger(discardLogger{}) }
 const defaultStream = "messages"
 
 // StreamKeys returns a Redis transport's stream key, delayed set key and consumer group.
-func (t Target) StreamKeys() (stream, delayed, group string) {
+func (t Target) StreamKeys() (stream, delayed string) {
 	stream = cmp.Or(t.Place.Queue, t.option("stream", defaultStream))
-	return stream, stream + "__queue", cmp.Or(t.Place.Group, t.option("group", "symfony"))
+	return stream, stream + "__queue"
 }
 
 // AssumesDefaultStream reports whether the stream has Symfony's default name although the spec does not
 // state that name.
 func (t Target) AssumesDefaultStream() bool {
-	stream, _, _ := t.StreamKeys()
+	stream, _ := t.StreamKeys()
 	return stream == defaultStream && t.Place.Queue == ""
 }
 

@@ -1,4 +1,4 @@
-package probe
+package queuescan
 
 import (
 	"cmp"

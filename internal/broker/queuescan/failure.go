@@ -1,4 +1,4 @@
-package probe
+package queuescan
 
 import (
 	"context"
@@ -7,14 +7,12 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"net/http"
 	"os"
 	"strings"
 	"syscall"
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/egress"
 	"github.com/messaginginbox/operator/internal/errclass"
@@ -35,15 +33,25 @@ const (
 	ReasonNoAnswer             = "NoAnswer"      // the probe timed out
 )
 
-func failed(reason, format string, args ...any) *queuestate.Failure {
-	return &queuestate.Failure{Reason: reason, Message: fmt.Sprintf(format, args...)}
+// Failure describes why a queue could not be read. It never contains credentials.
+type Failure struct {
+	Reason string
+	// Message says what failed, where, and what to do.
+	Message string
+}
+
+// Error returns the message.
+func (f *Failure) Error() string { return f.Message }
+
+func failed(reason, format string, args ...any) *Failure {
+	return &Failure{Reason: reason, Message: fmt.Sprintf(format, args...)}
 }
 
 // Explain converts an error from reading the target into a *Failure. The message is stable between
 // probes, so a repeated failure causes no status update.
 func Explain(target Target, err error) error {
 	var (
-		failure *queuestate.Failure
+		failure *Failure
 		reply   redis.Error
 	)
 	switch {
@@ -58,7 +66,7 @@ func Explain(target Target, err error) error {
 	}
 }
 
-func explainNetwork(target Target, err error) *queuestate.Failure {
+func explainNetwork(target Target, err error) *Failure {
 	var (
 		node       *nodeError
 		operation  *net.OpError
@@ -67,7 +75,7 @@ func explainNetwork(target Target, err error) *queuestate.Failure {
 		response   *egress.ResponseError
 	)
 	advice := func(general string) string { return egress.Current().UnreachableAdvice(target.hostname(), general) }
-	where := target.dialed()
+	where := target.Broker()
 	if errors.As(err, &node) {
 		err = node.cause
 		where += node.suffix
@@ -80,9 +88,6 @@ func explainNetwork(target Target, err error) *queuestate.Failure {
 		return failed(ReasonAddressNotAllowed, "%s: %s", where, refused)
 	case errors.As(err, &response) && !response.Slow:
 		return failed(ReasonProtocolViolation, "%s: %s", where, response)
-	case errors.Is(err, errRedirected):
-		return failed(ReasonUnexpectedError,
-			"%s responded with a redirect, which is not followed: use the final address in the URL", where)
 	case errors.As(err, &resolution) && !resolution.IsTimeout:
 		return failed(ReasonUnreachable, "%s: the host name cannot be resolved", where)
 	case timedOut(err):
@@ -116,15 +121,13 @@ func timedOut(err error) bool {
 
 // describeTLSError returns a message for a TLS error, or "" for any other error.
 func describeTLSError(err error) string {
-	problem, found := tlscert.DescribeError(err, "observe.")
+	problem, found := tlscert.DescribeError(err, "queue.")
 	var plain tls.RecordHeaderError
 	switch text := err.Error(); {
 	case found:
 		return problem
-	case errors.As(err, &plain), errors.Is(err, http.ErrSchemeMismatch):
+	case errors.As(err, &plain):
 		return "the port does not use TLS: correct the port or the URL's scheme"
-	case strings.Contains(text, `malformed HTTP response "\x15`): // a TLS alert record
-		return "the port requires TLS: the URL's scheme must be https"
 	case strings.Contains(text, "tls: "):
 		detail := display.Printable(text[strings.LastIndex(text, "tls: "):])
 		return "the TLS handshake failed (" + detail + "): " +

@@ -1,0 +1,31 @@
+package controllers
+
+import (
+	"context"
+
+	"sigs.k8s.io/controller-runtime/pkg/log"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/broker/queuescan"
+	"github.com/messaginginbox/operator/internal/observe"
+	"github.com/messaginginbox/operator/internal/postgres"
+)
+
+// queuesEmpty reports whether the table of a Doctrine transport on the inbox's connection is known to hold
+// no message. It is the manager's only query of a queue.
+func (s *scope) queuesEmpty(ctx context.Context, transport *v1alpha1.Transport) (empty bool) {
+	var place queuescan.Place
+	if transport.Queue != nil {
+		place.Table = string(transport.Queue.Table)
+	}
+	target, err := queuescan.NewDoctrineTarget(string(transport.Name), queuescan.InboxDSN, place, s.config)
+	if err == nil {
+		target.InboxSchema = s.Contract.Schema
+		target.Limits = postgres.Short()
+		empty, err = queuescan.TableIsEmpty(ctx, target)
+	}
+	if err != nil {
+		log.FromContext(ctx).Info("cannot check whether the queues are empty", "reason", observe.Failure(err).Message)
+	}
+	return empty
+}
