@@ -31,7 +31,7 @@ const (
 	// General.
 	ReasonSucceeded       = "Succeeded"
 	ReasonProgressing     = "Progressing"
-	ReasonPending         = "Pending"      // a run, probe or migration has yet to happen
+	ReasonPending         = "Pending"      // a run or a migration has yet to happen
 	ReasonNotInspected    = "NotInspected" // there is no database connection
 	ReasonSuspended       = "Suspended"
 	ReasonBlocked         = "Blocked" // another condition has the cause

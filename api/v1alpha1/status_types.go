@@ -24,7 +24,7 @@ type MessagingInboxStatus struct {
 	// +kubebuilder:validation:MaxItems=16
 	Warnings []Warning `json:"warnings,omitempty"`
 	// warningReason is the WARNING column of kubectl get: the reason of the first warning. Without one, it is
-	// UncoveredRecords if a transport that the spec lacks has recent records, or else ProbeFailed if a probe fails.
+	// UncoveredRecords if a transport that the spec lacks has recent records.
 	// +optional
 	WarningReason string `json:"warningReason,omitempty"`
 	// retention shows how long records are required and kept.
@@ -89,7 +89,7 @@ type RetentionStatus struct {
 	// +optional
 	ApplicationPeriod string `json:"applicationPeriod,omitempty"`
 	// pruneAfter is the age at which the operator deletes records: the longest of period, the required
-	// and previous retention, a backlog and the leases.
+	// and previous retention, and the leases.
 	// +optional
 	PruneAfter *CompactDuration `json:"pruneAfter,omitempty"`
 	// lease is the id of this resource's retention lease in the inbox table.
@@ -123,8 +123,7 @@ type TransportStatus struct {
 	// window is how long after handling a message can be redelivered. It is omitted if unbounded.
 	// +optional
 	Window *metav1.Duration `json:"window,omitempty"`
-	// lastRecord is the time of the transport's newest record, accurate to an hour. For amqp, it does
-	// not advance until a backlog caused by stalled workers has drained.
+	// lastRecord is the time of the transport's newest record, accurate to an hour.
 	// +optional
 	LastRecord *metav1.Time `json:"lastRecord,omitempty"`
 }

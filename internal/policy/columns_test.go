@@ -72,13 +72,6 @@ func recordsOf(names ...string) func(*world) {
 	}
 }
 
-// failProbe replaces the spec with one that has a failing probe, and a transport without an inbox.
-func failProbe(w *world) {
-	w.facts.Probes = []queuestate.Result{{Transport: "orders", Failure: &queuescan.Failure{Reason: "NoAnswer"}}}
-	w.change("transports: [{name: orders, type: doctrine, failureTransport: failed, queue: {}}, " +
-		"{name: failed, type: doctrine, inbox: false}, {name: mail, type: amqp, inbox: false}]")
-}
-
 func TestPrinterColumns_HealthyRowFits80Columns(t *testing.T) {
 	output, _ := kubectlGet(t, healthyWorld(t))
 
@@ -118,10 +111,6 @@ func TestPrinterColumns_ShowEveryFault(t *testing.T) {
 			recordsOf("mail"),
 			map[string]string{"READY": "True", "REASON": v1alpha1.ReasonSucceeded, "WARNING": v1alpha1.ReasonUncoveredRecords},
 		},
-		"probe fails": {
-			failProbe,
-			map[string]string{"READY": "True", "REASON": v1alpha1.ReasonSucceeded, "WARNING": v1alpha1.ReasonProbeFailed},
-		},
 		"warning and undeclared transport": {
 			func(w *world) { recordsOf("mail")(w.sample(true).sample(false)) },
 			map[string]string{"WARNING": v1alpha1.ReasonRecordsLost},
@@ -153,10 +142,8 @@ func TestPrinterColumns_OmitDeclaredGaps(t *testing.T) {
 }
 
 func TestWarningReason_AffectsNoPermission(t *testing.T) {
-	for _, fault := range []func(*world){recordsOf("mail"), failProbe} {
-		w := healthyWorld(t)
-		fault(w)
-		w.mustBe(v1alpha1.ConditionRecordsProtected, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
-		must.Equal(t, w.MayDelete, true, w.Status.WarningReason)
-	}
+	w := healthyWorld(t)
+	recordsOf("mail")(w)
+	w.mustBe(v1alpha1.ConditionRecordsProtected, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
+	must.Equal(t, w.MayDelete, true, w.Status.WarningReason)
 }

@@ -52,7 +52,7 @@ func cappedRetention(spec *v1alpha1.MessagingInboxSpec, required *time.Duration)
 }
 
 // PruneAfter returns the age at which a run deletes records: the longest of the period, the required and
-// previous retention, a backlog and the leases. An unbounded window or lease forbids deletion instead.
+// previous retention and the leases. An unbounded window or lease forbids deletion instead.
 func (r *Resource) PruneAfter() time.Duration {
 	age := r.deletion().Retention
 	if l := r.State.BlockingLease; l != nil && l.Retention != lease.Unbounded {

@@ -16,8 +16,8 @@ import (
 // withoutPeriod returns a resource with the default period.
 func withoutPeriod(t *testing.T, windowHours int, applicationPeriod string) *Resource {
 	t.Helper()
-	r := observed(declared(t, fmt.Sprintf("retention: {applicationPeriod: %s, marginPercent: 0}\n  "+
-		"transports: [{name: orders, type: amqp, redelivery: {window: %dh}}]", applicationPeriod, windowHours)), Observations{})
+	r := reconciled(declared(t, fmt.Sprintf("retention: {applicationPeriod: %s, marginPercent: 0}\n  "+
+		"transports: [{name: orders, type: amqp, redelivery: {window: %dh}}]", applicationPeriod, windowHours)))
 	return r
 }
 
@@ -36,12 +36,11 @@ func TestPeriod_PrecedesSymfonyUnlessRecordsAreRequired(t *testing.T) {
 		"window beyond 168h":      {400, "720h", func(*Resource) {}, 714},
 		"window within the lead":  {717, "720h", func(*Resource) {}, 717},
 		"previous retention":      {47, "168h", func(r *Resource) { r.State.Previous = r.State.Previous.extended(165*hour, start) }, 165},
-		"backlog":                 {47, "168h", func(r *Resource) { r.requiredByBacklog = 165 * hour }, 165},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := withoutPeriod(t, test.window, test.application)
 			test.change(r)
-			must.Equal(t, retentionOf(r, Observations{}, start).Reason, v1alpha1.ReasonSucceeded)
+			must.Equal(t, retentionOf(r, start).Reason, v1alpha1.ReasonSucceeded)
 			must.Equal(t, r.Status.Retention.PruneAfter.Duration, test.pruneAfter*hour)
 		})
 	}
@@ -60,9 +59,6 @@ func TestPruneAfter_IsLongestAgeWithOrWithoutPeriod(t *testing.T) {
 			otherLease(400 * hour)(w)
 			w.step().facts.Leases = LeaseFacts{ID: w.facts.Leases.ID}
 		}, 400},
-		"backlog": {func(w *world) {
-			w.facts.Probes = []queuestate.Result{seen("orders", queuestate.Observation{Oldest: new(start.Add(-200 * hour))})}
-		}, 200},
 	} {
 		for period, least := range map[string]time.Duration{"": 194, "period: 168h,": 168} {
 			w := newWorld(t, "retention: {"+period+" applicationPeriod: 200h, marginPercent: 0}\n  "+
@@ -113,7 +109,7 @@ func TestRetentionSafe_SaysThatSymfonyDeletesBeforeLongerPeriod(t *testing.T) {
 func TestLeaseClaim_DoesNotGrowWithDefaultPeriod(t *testing.T) {
 	claim := func(maxAge, retention string) time.Duration {
 		spec := declared(t, withFailureQueue("type: doctrine, redelivery: {maxAge: "+maxAge+"}")+retention)
-		return claimOf(observed(spec, Observations{}), Observations{}).Retention
+		return claimOf(reconciled(spec)).Retention
 	}
 	for _, maxAge := range []string{"3d", "20d", "300d"} {
 		must.Equal(t, claim(maxAge, year), claim(maxAge, ""), maxAge)
@@ -125,7 +121,7 @@ func TestLeaseClaim_DoesNotGrowWithDefaultPeriod(t *testing.T) {
 func TestEvaluate_AddsAndRemovesPeriodWithoutWarningOrHold(t *testing.T) {
 	transports := withFailureQueue("type: doctrine, redelivery: {maxAge: 300d}")
 	trialSpec := declared(t, transports+year)
-	trial := claimOf(observed(trialSpec, Observations{}), Observations{})
+	trial := claimOf(reconciled(trialSpec))
 	trial.Standalone = true
 
 	w := newWorld(t, transports+year)
@@ -147,7 +143,7 @@ func TestDefaultSchedule_ToleratesOutageOverWeekend(t *testing.T) {
 	for _, workQueue := range []string{"doctrine", "amqp"} {
 		spec := declared(t, strings.Replace(withFailureQueue("type: doctrine"), "doctrine", workQueue, 1))
 		must.Equal(t, string(spec.Pruning.Schedule), DefaultSchedule)
-		policy, now := planRenewal(spec, Observations{}, nil).Policy, start
+		policy, now := planRenewal(spec, 0, nil).Policy, start
 		var state redelivery.ScanState
 		for range 168 {
 			now = now.Add(time.Hour)

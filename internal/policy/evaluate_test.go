@@ -188,7 +188,7 @@ func TestEvaluate_ClaimsLossAfterItsWarningHasEnded(t *testing.T) {
 	w.facts.Records.QueuesEmpty = true
 	found := w.sample(false).facts.Records.Sample.Clock
 	must.EqualList(t, w.sample(true).warnings(), nil)
-	must.Equal(t, w.leaseClaim(w.Renewal, w.Observations).Lost.Equal(found.Truncate(time.Second)), true, "the claim has the loss")
+	must.Equal(t, w.leaseClaim(w.Renewal).Lost.Equal(found.Truncate(time.Second)), true, "the claim has the loss")
 }
 
 func TestEvaluate_RecreatesDroppedTableOnlyAfterTheWindow(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 func grown(t *testing.T, age time.Duration) *Resource {
 	t.Helper()
 	r := evaluated(t, 300, 400)
-	r.setTransports(Requirement(&r.Spec), Observations{LastRecords: map[string]time.Time{"orders": start}})
+	r.Status.Transports = transportStatuses(Requirement(&r.Spec), map[string]time.Time{"orders": start})
 	r.State.PrunedBefore = wholeSeconds(start.Add(-age))
 	return r
 }
@@ -53,7 +53,7 @@ func TestAcknowledge_CoversNoLaterGrowth(t *testing.T) {
 	must.Equal(t, warningsOf(r, facts), "")
 
 	changeSpec(t, r, 350, 400, start)
-	r.setTransports(Requirement(&r.Spec), Observations{LastRecords: LastRecords(r.Status.Transports)})
+	r.Status.Transports = transportStatuses(Requirement(&r.Spec), LastRecords(r.Status.Transports))
 	must.Equal(t, warningsOf(r, facts), "WindowGrew critical")
 }
 

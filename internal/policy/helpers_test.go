@@ -18,6 +18,8 @@ import (
 // start is the reference time of the tests.
 var start = time.Date(2026, 5, 4, 12, 0, 0, 0, time.UTC)
 
+var noon = time.Date(2026, 7, 1, 12, 0, 0, 0, time.UTC)
+
 // declared parses a spec and applies the CRD's defaults.
 func declared(t testing.TB, spec string) *v1alpha1.MessagingInboxSpec {
 	t.Helper()
@@ -53,12 +55,12 @@ func conditionOf(d *Decision, conditionType string) metav1.Condition {
 }
 
 // retentionOf sets the pruneAfter of a resource whose state a test has prepared, and returns its RetentionSafe.
-func retentionOf(r *Resource, observations Observations, now time.Time) metav1.Condition {
-	e := &evaluation{Decision: Decision{Resource: r, Observations: observations, earliest: now}, facts: &Facts{}}
+func retentionOf(r *Resource, now time.Time) metav1.Condition {
+	e := &evaluation{Decision: Decision{Resource: r, earliest: now}, facts: &Facts{}}
 	e.updateOtherLeases()
 	return e.retentionSafe()
 }
 
-func claimOf(r *Resource, observations Observations) lease.Claim {
-	return r.leaseClaim(planRenewal(&r.Spec, observations, nil), observations)
+func claimOf(r *Resource) lease.Claim {
+	return r.leaseClaim(planRenewal(&r.Spec, 0, nil))
 }

@@ -18,7 +18,6 @@ func TestPlanLease_IsProvisionalUnlessWriterMayLowerIt(t *testing.T) {
 		provisional, standalone bool
 	}{
 		"manager":                    {func(*world) {}, false, false},
-		"manager before its probes":  {func(w *world) { w.facts.Probes = []queuestate.Result{{Transport: "orders"}} }, true, false},
 		"manager after a lost state": {loseState, true, false},
 		"CLI with a manager's lease": {func(w *world) { w.facts.Standalone = true }, true, false},
 		"CLI with its own lease": {func(w *world) {

@@ -43,7 +43,7 @@ func TestRecordsLost_EndsWithTheWindow(t *testing.T) {
 
 // created_at restarts at each retry, so only an empty queue shows that no message predates the loss.
 func TestRecordsLost_LastsWhileFailedMessagesWait(t *testing.T) {
-	r, history := observed(declared(t, doctrineOnly), Observations{}), &lossdetect.History{Lost: &someLoss}
+	r, history := reconciled(declared(t, doctrineOnly)), &lossdetect.History{Lost: &someLoss}
 	for _, step := range []struct {
 		scanned, now time.Duration
 		queue, want  string
@@ -63,18 +63,14 @@ func TestRecordsLost_LastsWhileFailedMessagesWait(t *testing.T) {
 	}
 }
 
-// Workers fail while the table is missing, so the affected messages are still queued when the window ends.
-func TestRecordsLost_LastsWhileOlderMessagesWait(t *testing.T) {
-	r, now := observed(declared(t, doctrineOnly), Observations{}), start.Add(300*time.Hour)
+func TestRecordsLost_LastsForPreviousRetention(t *testing.T) {
+	r, now := reconciled(declared(t, doctrineOnly)), start.Add(300*time.Hour)
 	facts := warningEvidence{
 		History: (&lossdetect.History{}).AfterDrop(start, time.Hour), Scan: scanned(r, now), Now: now,
-		Observations: Observations{Oldest: map[string]time.Time{"a": start}, Now: now},
 	}
-	must.Equal(t, warningsOf(r, facts), "RecordsLost critical, Backlog")
-	must.Contain(t, r.refuseNewTable(facts), "not recreated")
-
-	facts.Observations, r.State.Previous = Observations{}, &PreviousRetention{Required: 301 * time.Hour}
+	r.State.Previous = &PreviousRetention{Required: 301 * time.Hour}
 	must.Equal(t, warningsOf(r, facts), "RecordsLost critical, PreviousRetention")
+	must.Contain(t, r.refuseNewTable(facts), "not recreated")
 }
 
 func TestAcknowledge_EndsOnlyTheNamedLoss(t *testing.T) {
@@ -88,10 +84,15 @@ func TestAcknowledge_EndsOnlyTheNamedLoss(t *testing.T) {
 }
 
 func TestSoleQueueTable_OnlyIfNoMessageCanBeElsewhere(t *testing.T) {
-	must.Equal(t, observed(declared(t, doctrineOnly), Observations{}).soleQueueTable().Name, "failed")
+	must.Equal(t, reconciled(declared(t, doctrineOnly)).soleQueueTable().Name, "failed")
 	for name, change := range map[string]func(*Resource){
 		"broker":       func(r *Resource) { r.Spec.Transports[0].Type = v1alpha1.TransportAMQP },
 		"second table": func(r *Resource) { r.Spec.Transports[0].Queue = &v1alpha1.QueueSpec{Table: "other"} },
+		"table in another database": func(r *Resource) {
+			for i := range r.Spec.Transports {
+				r.Spec.Transports[i].Queue = &v1alpha1.QueueSpec{SecretRef: &v1alpha1.SecretKeyReference{Name: "queues"}}
+			}
+		},
 		"replay": func(r *Resource) {
 			r.Spec.Transports[0].Redelivery = &v1alpha1.TransportRedelivery{ReplayWindow: r.Spec.Redelivery.MaxDowntime}
 		},
@@ -103,7 +104,7 @@ func TestSoleQueueTable_OnlyIfNoMessageCanBeElsewhere(t *testing.T) {
 			r.Status.Table = &v1alpha1.TableStatus{UncoveredTransports: []v1alpha1.UncoveredTransport{{}}}
 		},
 	} {
-		r := observed(declared(t, doctrineOnly), Observations{})
+		r := reconciled(declared(t, doctrineOnly))
 		change(r)
 		must.Equal(t, r.soleQueueTable(), nil, name)
 	}
@@ -145,7 +146,7 @@ func TestRecordsLost_AfterPauseDoesNotFollowDefaultPeriod(t *testing.T) {
 
 func TestProtectedAge_OfUnboundedWindowDoesNotFollowDefaultPeriod(t *testing.T) {
 	spec := declared(t, withFailureQueue("type: amqp")+year)
-	must.Equal(t, observed(spec, Observations{}).ProtectedAge(), 168*time.Hour)
+	must.Equal(t, reconciled(spec).ProtectedAge(), 168*time.Hour)
 }
 
 func TestHeldRecords_CountsOnlyRequiredRecords(t *testing.T) {
@@ -200,7 +201,7 @@ func TestForeignPurge_IsCriticalOnlyForRequiredRecords(t *testing.T) {
 	must.Contain(t, r.Status.Warnings[0].Message, `transport "orders"`, "after 168h5m or less", "336h", "spec.retention.applicationPeriod")
 
 	spec := declared(t, "retention: {period: 720h, applicationPeriod: Never}\n  "+doctrineOnly)
-	must.Equal(t, planRenewal(spec, Observations{}, facts.History).Policy.ApplicationPeriod, age,
+	must.Equal(t, planRenewal(spec, 0, facts.History).Policy.ApplicationPeriod, age,
 		"the deadline follows the observed age")
 }
 

@@ -38,8 +38,8 @@ func (e *evaluation) specPermitsDeletion() bool {
 	return !e.Spec.Suspend && coversTransports && e.pruning.ScheduleError == nil
 }
 
-// deletionIsHeld reports whether a warning (MaxAgeExceeded, StatusUnreadable or a long Backlog), or an
-// unbounded or unreadable lease, forbids deletion.
+// deletionIsHeld reports whether the warning StatusUnreadable, or an unbounded or unreadable lease,
+// forbids deletion.
 func (e *evaluation) deletionIsHeld() bool {
 	return deletionHold(e.Status.Warnings) != nil || e.pruning.blockedByLeases()
 }

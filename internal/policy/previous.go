@@ -87,8 +87,6 @@ func (r Raise) isRecent(now time.Time) bool { return now.Sub(r.At) <= briefChang
 type requirementChange struct {
 	// before and after are nil if the window is unbounded. before is also nil for a new resource.
 	before, after *time.Duration
-	// specChanged is false if the spec is the same, so that only a broker's settings can have changed.
-	specChanged bool
 }
 
 // grows reports whether a bounded retention becomes longer or unbounded.
@@ -103,7 +101,7 @@ func (c requirementChange) grows() bool {
 // includes a window that becomes unbounded, because the next spec may bound it at a shorter length.
 // An unbounded window has no length to carry over.
 func (c requirementChange) dropsRetention() bool {
-	if !c.specChanged || c.before == nil {
+	if c.before == nil {
 		return false
 	}
 	return c.after == nil || *c.after < *c.before
@@ -120,9 +118,8 @@ func (e *evaluation) updateRequirement() {
 // retention that a spec change has lowered or made unbounded. now is the database's time.
 func (r *Resource) setRequirement(requirement redelivery.Requirement, now time.Time) {
 	change := requirementChange{
-		before:      r.State.Required,
-		after:       requiredRetention(&r.Spec, requirement),
-		specChanged: r.Status.ObservedGeneration != r.Generation,
+		before: r.State.Required,
+		after:  requiredRetention(&r.Spec, requirement),
 	}
 
 	// These steps read the state and the transports' windows from before the change.
@@ -145,7 +142,7 @@ func (r *Resource) setRequirement(requirement redelivery.Requirement, now time.T
 // recordRaise notes when the spec raised the required retention. A recent raise stays, so that
 // several commits in a row can be reverted together.
 func (r *Resource) recordRaise(change requirementChange, now time.Time) {
-	if change.specChanged && !r.State.Raise.isRecent(now) {
+	if !r.State.Raise.isRecent(now) {
 		r.State.Raise = Raise{At: now, From: *change.before}
 	}
 }

@@ -45,13 +45,6 @@ func TestSetRequirement_KeepsPreviousRetention(t *testing.T) {
 	}
 }
 
-func TestSetRequirement_DoesNotKeepObservedWindow(t *testing.T) {
-	r := evaluated(t, 50, 168)
-	r.State.Required = new(150 * time.Hour)
-	r.setRequirement(Requirement(&r.Spec), start)
-	must.Equal(t, r.State.Previous, nil)
-}
-
 func TestPreviousRetention_LimitsPruningUntilReleased(t *testing.T) {
 	r := evaluated(t, 150, 168)
 	changeSpec(t, r, 50, 72, start)
@@ -59,7 +52,7 @@ func TestPreviousRetention_LimitsPruningUntilReleased(t *testing.T) {
 	must.Contain(t, r.Status.Warnings[0].Message, "records that last 150h", "acknowledge -n shop orders previous-20260510-180001")
 	acknowledge(r, "previous-20260101-000000", nil)
 	must.Equal(t, r.PruneAfter(), 150*time.Hour)
-	must.Equal(t, claimOf(r, Observations{}).Retention, 150*time.Hour)
+	must.Equal(t, claimOf(r).Retention, 150*time.Hour)
 
 	acknowledge(r, "previous-20260510-180001", nil)
 	must.Equal(t, r.PruneAfter(), 72*time.Hour)
@@ -100,11 +93,11 @@ func TestRetentionSafe_RefusesApplicationPeriodThatDeletesRequiredRecordsAtOnce(
 				spec.Retention.ApplicationPeriod = v1alpha1.ApplicationPeriod((c.application * hour).String())
 				applySpec(r, spec, start.Add(c.at))
 			}
-			must.Equal(t, retentionOf(r, Observations{}, start).Status == metav1.ConditionTrue, test.safe)
+			must.Equal(t, retentionOf(r, start).Status == metav1.ConditionTrue, test.safe)
 			must.Equal(t, warningsOf(r, warningEvidence{Now: start}), test.warning)
 			if !test.safe {
 				acknowledge(r, r.Status.Warnings[0].ID, nil)
-				must.Equal(t, retentionOf(r, Observations{}, start).Status, metav1.ConditionTrue, "acknowledged")
+				must.Equal(t, retentionOf(r, start).Status, metav1.ConditionTrue, "acknowledged")
 			}
 		})
 	}
@@ -125,7 +118,7 @@ func TestPreviousRetention_HasNoWarningIfNoRecordDependsOnIt(t *testing.T) {
 	later := start.Add(200 * time.Hour)
 	for recorded, want := range map[bool]string{false: "", true: "PreviousRetention critical"} {
 		r := evaluated(t, 400, 400)
-		r.setTransports(Requirement(&r.Spec), Observations{})
+		r.Status.Transports = transportStatuses(Requirement(&r.Spec), nil)
 		r.State.PrunedBefore = hoursAgo(168)
 		if r.recordUnusedTransports(start); recorded {
 			r.Status.Transports[0].LastRecord = wholeSeconds(later)
@@ -134,7 +127,7 @@ func TestPreviousRetention_HasNoWarningIfNoRecordDependsOnIt(t *testing.T) {
 		spec.Retention.ApplicationPeriod = "168h"
 		applySpec(r, spec, later)
 		must.Equal(t, warningsOf(r, warningEvidence{Now: later}), want)
-		must.Equal(t, retentionOf(r, Observations{}, later).Status == metav1.ConditionFalse, recorded, "blocks the rollout")
+		must.Equal(t, retentionOf(r, later).Status == metav1.ConditionFalse, recorded, "blocks the rollout")
 		must.Equal(t, r.PruneAfter(), 400*time.Hour)
 	}
 }

@@ -123,7 +123,7 @@ func TestReady_WarnsOfUnprotectedTransports(t *testing.T) {
 
 func TestConcerns_ListsActionableConditions(t *testing.T) {
 	conditions := append(allGood(),
-		isUnknown(v1alpha1.ConditionTransportsObserved, v1alpha1.ReasonPending, "later."),
+		isUnknown(v1alpha1.ConditionBusinessKeysEnforced, v1alpha1.ReasonPending, "later."),
 		isUnknown(v1alpha1.ConditionTransactionShared, v1alpha1.ReasonUnreachable, "no answer."))
 	for _, changed := range []metav1.Condition{
 		isFalse(v1alpha1.ConditionReady, v1alpha1.ReasonTooShort, "too short."),

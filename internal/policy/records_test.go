@@ -82,54 +82,16 @@ func TestCoverage_RequiresRecord(t *testing.T) {
 
 // Updating the status for every message would overload the API server.
 func TestLastRecords_UpdateHourly(t *testing.T) {
-	spec := declared(t, "transports: [{name: orders, type: amqp}, {name: mail, type: amqp}, {name: reports, type: amqp}]")
 	statuses := []v1alpha1.TransportStatus{{Name: "orders"}, {Name: "mail"}, {Name: "reports"}}
 	at := func(minutes time.Duration) time.Time { return noon.Add(minutes * time.Minute) }
 	step := func(orders, mail time.Time) []time.Time {
-		saveLastRecords(spec, statuses, map[string]time.Time{"orders": orders, "mail": mail}, Observations{})
+		saveLastRecords(statuses, map[string]time.Time{"orders": orders, "mail": mail})
 		must.Equal(t, statuses[2].LastRecord == nil, true, "reports has no record")
 		return []time.Time{statuses[0].LastRecord.Time, statuses[1].LastRecord.Time}
 	}
 	must.EqualList(t, step(at(0), at(10)), []time.Time{at(0), at(10)}, "at first")
 	must.EqualList(t, step(at(59), at(59)), []time.Time{at(0), at(10)}, "within the hour")
 	must.EqualList(t, step(at(60), at(59)), []time.Time{at(60), at(59)}, "after an hour, both at once")
-}
-
-// RabbitMQ measures age from the first publish, so worker activity is inferred from the inbox
-// table.
-func TestObservation_StalledRabbitMQWorkersRaiseWindow(t *testing.T) {
-	const day = 24 * time.Hour
-	spec := declared(t, "transports: [{name: a, type: amqp, queue: {secretRef: {name: s, key: k}}}]")
-	var statuses []v1alpha1.TransportStatus
-	for _, step := range []struct {
-		what           string
-		after          time.Duration // time since the first probe
-		oldest, record time.Duration // ages of the oldest message and the last record
-		downtime       time.Duration
-	}{
-		{"active", 0, time.Second, time.Second, day},
-		{"a message that waited ten days for its delay", time.Hour, 10 * day, time.Second, day},
-		{"stalled for a night", 12 * time.Hour, 11 * time.Hour, 11 * time.Hour, day},
-		{
-			"stalled for three days, and a message with a delay is the oldest", 3*day + 30*time.Minute, 13 * day,
-			71*time.Hour + 30*time.Minute, 3 * day,
-		},
-		{"active again, with a backlog", 3*day + 2*time.Hour, 3*day + time.Hour, time.Second, 3*day + time.Hour},
-		{"an hour later", 3*day + 3*time.Hour, 2 * day, time.Second, 2 * day},
-		{"backlog drained", 3*day + 4*time.Hour, time.Minute, time.Second, day},
-		{"and again a message with a delay", 3*day + 5*time.Hour, 10 * day, time.Second, day},
-	} {
-		now := noon.Add(step.after)
-		result := seen("a", queuestate.Observation{Pending: 1, Oldest: of(now.Add(-step.oldest))})
-		result.At = now
-		observations := mergeProbes([]queuestate.Result{result}, statuses, nil, now)
-		requirement := require(spec, backloggedTransports(spec, observations))
-		terms := requirement.Windows[0].Terms
-		must.Equal(t, terms[len(terms)-1].Value, step.downtime, step.what)
-		statuses = transportStatuses(requirement)
-		addObservations(statuses, observations)
-		saveLastRecords(spec, statuses, map[string]time.Time{"a": now.Add(-step.record)}, observations)
-	}
 }
 
 func TestCoverage_FindsTransportsWithoutWindow(t *testing.T) {

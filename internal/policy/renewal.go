@@ -51,7 +51,7 @@ type RenewalPlan struct {
 	Collected   time.Duration            `json:"collected"`
 }
 
-// planRenewal derives the renewal settings from the spec, the observed broker settings and the age at
+// planRenewal derives the renewal settings from the spec, the number of queue tables and the age at
 // which records were seen to be deleted. history may be nil.
 func planRenewal(spec *v1alpha1.MessagingInboxSpec, queueTables int, history *lossdetect.History) RenewalPlan {
 	if !Renews(spec, queueTables) {

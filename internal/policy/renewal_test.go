@@ -24,7 +24,7 @@ func TestRetentionSafe_SuggestsScanOfRedisFailureTransport(t *testing.T) {
 	const unbounded = "Nothing limits how late a message can be redelivered, so no retention is safe. " +
 		"Declare spec.transports[failed].redelivery.maxAge."
 	for fields, want := range map[string]string{
-		"type: redis":              unbounded + " Or add observe to transport failed: its queue is then scanned, and needs no maxAge.",
+		"type: redis":              unbounded + " Or add queue to transport failed: its queue is then scanned, and needs no maxAge.",
 		"type: redis, scan: false": unbounded,
 		"type: amqp":               unbounded,
 	} {
@@ -91,7 +91,7 @@ func TestRetentionSafe_RefusesOnlySchedulesThatSymfonyOvertakes(t *testing.T) {
 
 func TestRenewalStatus_ReportsLateScanOfTheLease(t *testing.T) {
 	spec := declared(t, withFailureQueue("type: doctrine"))
-	policy, late := planRenewal(spec, Observations{}, nil).Policy, start.AddDate(0, 0, 7)
+	policy, late := planRenewal(spec, 0, nil).Policy, start.AddDate(0, 0, 7)
 	var state redelivery.ScanState
 	for _, at := range []time.Time{start, late, late.Add(time.Minute)} {
 		state = policy.Advance(state, redelivery.Scan{Start: at, End: at})
@@ -106,7 +106,7 @@ func TestRenewalStatus_ReportsLateScanOfTheLease(t *testing.T) {
 
 func TestRenewalStatus_OmitsEndedHold(t *testing.T) {
 	spec := declared(t, withFailureQueue("type: doctrine"))
-	policy := planRenewal(spec, Observations{}, nil).Policy
+	policy := planRenewal(spec, 0, nil).Policy
 	state := policy.Advance(redelivery.ScanState{}, redelivery.Scan{Start: start, End: start})
 	end := start.Add(132 * time.Second) // twice the handler time, plus the margin
 	must.Equal(t, renewalStatus(spec, policy, state, nil, end.Add(-time.Second)).HoldUntil.Equal(timeOrNil(end)), true)
@@ -129,13 +129,13 @@ func TestRequirement_HasOneSnapshotOnlyForOneTable(t *testing.T) {
 func TestPlanRenewal_ReliesOnMaxAgeOnlyIfRetentionCoversIt(t *testing.T) {
 	for maxAge, want := range map[string]bool{"48h": true, "720h": false} {
 		spec := declared(t, withFailureQueue("type: doctrine, redelivery: {maxAge: "+maxAge+"}"))
-		must.Equal(t, planRenewal(spec, Observations{}, nil).Policy.Declared > 0, want, maxAge)
+		must.Equal(t, planRenewal(spec, 0, nil).Policy.Declared > 0, want, maxAge)
 	}
 }
 
 func TestRenewalStatus_KeepsDeadlineUntilFirstScan(t *testing.T) {
 	spec := declared(t, withFailureQueue("type: doctrine"))
-	policy, created := planRenewal(spec, Observations{}, nil).Policy, time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)
+	policy, created := planRenewal(spec, 0, nil).Policy, time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)
 	status := renewalStatus(spec, policy, redelivery.ScanState{}, nil, created)
 	must.Equal(t, renewalCondition(spec, status, nil, created).Reason, v1alpha1.ReasonPending)
 
@@ -144,12 +144,12 @@ func TestRenewalStatus_KeepsDeadlineUntilFirstScan(t *testing.T) {
 	must.Equal(t, renewalCondition(spec, status, nil, weekLater).Reason, v1alpha1.ReasonRenewalOverdue)
 
 	spec.Retention.ApplicationPeriod = v1alpha1.ApplicationNeverDeletes
-	must.Equal(t, renewalStatus(spec, planRenewal(spec, Observations{}, nil).Policy, redelivery.ScanState{}, status, weekLater).Deadline, nil)
+	must.Equal(t, renewalStatus(spec, planRenewal(spec, 0, nil).Policy, redelivery.ScanState{}, status, weekLater).Deadline, nil)
 }
 
 func TestRecordsRenewed_ReportsLateAndFailedScans(t *testing.T) {
 	spec := declared(t, withFailureQueue("type: doctrine"))
-	policy, scanned := planRenewal(spec, Observations{}, nil).Policy, time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)
+	policy, scanned := planRenewal(spec, 0, nil).Policy, time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)
 	status := renewalStatus(spec, policy, redelivery.ScanState{LastScan: scanned}, nil, scanned)
 	killed := pruningState{LastRun: &v1alpha1.PruningRun{Result: v1alpha1.RunFailed}}.lastScan()
 	must.Equal(t, renewalCondition(spec, status, killed, scanned).Reason, v1alpha1.ReasonRenewalIncomplete)
@@ -168,7 +168,7 @@ func TestRecordsRenewed_ReportsLateAndFailedScans(t *testing.T) {
 // While deletion is suspended or blocked, PruningHealthy does not report these problems.
 func TestRecordsRenewed_ReportsJobThatCannotStart(t *testing.T) {
 	spec := declared(t, withFailureQueue("type: doctrine")+"pruning: {suspend: true}")
-	policy := planRenewal(spec, Observations{}, nil).Policy
+	policy := planRenewal(spec, 0, nil).Policy
 	status := renewalStatus(spec, policy, redelivery.ScanState{LastScan: start}, nil, start)
 	for cause, facts := range map[string]pruningState{
 		"no node":   {NotStarted: "no node"},

@@ -53,7 +53,7 @@ func RetentionSafe(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Req
 	}
 }
 
-// retentionSafe extends RetentionSafe with the brokers' observed settings and a lowered applicationPeriod.
+// retentionSafe extends RetentionSafe with a lowered applicationPeriod.
 func (e *evaluation) retentionSafe() metav1.Condition {
 	safe := RetentionSafe(&e.Spec, Requirement(&e.Spec))
 	if lowered := e.checkApplicationPeriod(); lowered != nil && safe.Status == metav1.ConditionTrue {

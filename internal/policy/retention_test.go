@@ -196,12 +196,3 @@ func TestRequirement_CountsSyncRetriesAndFailures(t *testing.T) {
 		t.Errorf("required %s with retries and %s with a failure transport", retrying, forwarding)
 	}
 }
-
-func TestMaxAge_AppliesThroughoutFailureChain(t *testing.T) {
-	spec := declared(t,
-		"retention: {period: 2000h}\n  transports: [{name: a, type: amqp, failureTransport: f}, {name: f, type: "+
-			"doctrine, scan: false, inbox: false, failureTransport: p, redelivery: {maxAge: 48h}}, {name: p, type: "+
-			"doctrine, scan: false, inbox: false, redelivery: {maxAge: 72h}}]")
-	observations := Observations{Oldest: map[string]time.Time{"p": noon.Add(-73 * time.Hour)}, Now: noon}
-	must.Equal(t, warningsOf(observed(spec, observations), warningEvidence{Observations: observations}), "MaxAgeExceeded critical holds")
-}

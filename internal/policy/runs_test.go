@@ -22,11 +22,8 @@ func TestEvaluate_CoalescesMissedTicksWithoutOverlap(t *testing.T) {
 	must.Equal(t, w.Status.Pruning.NextRun.Sub(w.now), time.Minute)
 }
 
-func TestEvaluate_StartsFirstRenewalAfterProbesAndBeforeTick(t *testing.T) {
+func TestEvaluate_StartsFirstRenewalBeforeTick(t *testing.T) {
 	w := newWorld(t, ordinary+"pruning: {schedule: '0 0 * * *'}")
-	w.facts.Probes = []queuestate.Result{{Transport: "orders"}}
-	must.Equal(t, w.step().StartRun, nil, "before the first probe")
-	w.facts.Probes[0].At = start
 	w.step().startRun()
 	must.Equal(t, w.endRun(v1alpha1.PruningRun{Result: v1alpha1.RunDone}).StartRun, nil, "after the first run")
 }

@@ -35,11 +35,10 @@ func TestEvaluate_RenewsFromFoundTablesWithoutDeclaredQueue(t *testing.T) {
 	must.Equal(t, w.step().Status.Renewal.Deadline.Time, deadline, "during an outage")
 }
 
-func TestEvaluate_NeitherScansNorProbesExcludedTable(t *testing.T) {
+func TestEvaluate_DoesNotScanExcludedTable(t *testing.T) {
 	w := newWorld(t, "transports: [{name: orders, type: amqp}, "+
 		"{name: backup, type: doctrine, inbox: false, scan: false, queue: {table: backup}}]").findTables("public.backup")
 	must.Equal(t, w.answers(), "delete ready")
-	must.Equal(t, conditionOf(w.Decision, v1alpha1.ConditionTransportsObserved).Status, "")
 	must.Equal(t, unprotectedTransports(&w.Spec), "", "a backup copy is no gap in the coverage")
 }
 
@@ -72,7 +71,7 @@ func TestOnlyExcludesTable_NeedsUnscannedDoctrineTableWithoutMessages(t *testing
 	}{
 		"backup copy":            {backup, orders, true},
 		"scanned":                {"type: doctrine, inbox: false, queue: {table: backup}", orders, false},
-		"not observed":           {"type: doctrine, inbox: false, scan: false", orders, false},
+		"no queue":               {"type: doctrine, inbox: false, scan: false", orders, false},
 		"no table":               {"type: doctrine, inbox: false, scan: false, queue: {}", orders, false},
 		"has an inbox":           {"type: doctrine, scan: false, queue: {table: backup}", orders, false},
 		"has failed messages":    {backup + ", failureTransport: orders", orders, false},
@@ -113,8 +112,8 @@ func TestNamedTables_ListsOtherScannedTablesOfInboxConnection(t *testing.T) {
 func TestPlanRenewal_IncludesNamedTablesInScope(t *testing.T) {
 	const transports = "transports: [{name: orders, type: doctrine, failureTransport: failed}, {name: failed, type: doctrine, inbox: false}"
 	const parked = ", {name: parked, type: doctrine, inbox: false, queue: {table: archive.parked}}"
-	without := planRenewal(declared(t, transports+"]"), Observations{}, nil)
-	with := planRenewal(declared(t, transports+parked+"]"), Observations{}, nil)
+	without := planRenewal(declared(t, transports+"]"), 0, nil)
+	with := planRenewal(declared(t, transports+parked+"]"), 0, nil)
 	must.Equal(t, with.Scope == without.Scope, false, "the scopes are equal")
 }
 

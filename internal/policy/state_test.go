@@ -78,7 +78,6 @@ func TestState_RoundTrips(t *testing.T) {
 			Canaries:      []lossdetect.Canary{{Key: lossdetect.Key{Transport: "orders", ID: "12"}, Handled: at}},
 			Lost:          &lossdetect.Loss{ID: "a", FoundAt: at, From: at, To: at, Cause: lossdetect.CauseDeleted},
 		},
-		Brokers:          map[string]*ObservedSettings{"orders": {Heartbeat: &metav1.Duration{}, KeepsHandled: true}},
 		BlockingLease:    &lease.Lease{ID: "b", Retention: lease.Unbounded, Expires: at},
 		LeasesUnreadable: true,
 		UnreadableLease:  "0123456789",
@@ -101,7 +100,7 @@ func TestLoad_HoldsDeletionAfterUnreadableState(t *testing.T) {
 		"removed":            func(r *Resource) { r.Status.WorkingState = "" },
 		"undecodable status": func(r *Resource) { r.Status.Undecodable = true },
 		"too large": func(r *Resource) {
-			r.State.Brokers = map[string]*ObservedSettings{strings.Repeat("a", maxStateBytes): nil}
+			r.State.UnreadableLease = strings.Repeat("a", maxStateBytes)
 			r.save()
 		},
 	} {
@@ -117,7 +116,7 @@ func TestLoad_HoldsDeletionAfterUnreadableState(t *testing.T) {
 				r.acknowledge(nil)
 				r.expireHolds(start.Add(100 * time.Hour))
 				must.Equal(t, warningsOf(r, warningEvidence{Now: start}), "StatusUnreadable holds")
-				must.Equal(t, claimOf(r, Observations{}).Provisional, true, "the lease must not be lowered")
+				must.Equal(t, claimOf(r).Provisional, true, "the lease must not be lowered")
 
 				if version == "1" {
 					acknowledge(r, r.State.Reset.ID, nil)

@@ -101,7 +101,7 @@ func RecordsProtected(warnings []v1alpha1.Warning) metav1.Condition {
 }
 
 // warningReason returns status.warningReason. A printer column can show only one field, and no other column
-// shows a forgotten transport or a failed probe. A gap that the spec declares, such as inbox: false, is omitted.
+// shows a forgotten transport. A gap that the spec declares, such as inbox: false, is omitted.
 func warningReason(inbox *v1alpha1.MessagingInbox) string {
 	status := &inbox.Status
 	switch {

@@ -15,7 +15,7 @@ import (
 )
 
 // warningsOf evaluates the warnings as a reconcile does, and summarizes them as in
-// "Backlog critical holds, WindowGrew critical".
+// "WindowGrew critical, StatusUnreadable holds".
 func warningsOf(r *Resource, facts warningEvidence) string {
 	facts.History = r.endPastEvents(facts)
 	r.Status.Warnings = r.warnings(facts)
@@ -38,12 +38,12 @@ func acknowledge(r *Resource, id string, history *lossdetect.History) *lossdetec
 	return r.acknowledge(history)
 }
 
-// observed returns a resource that was reconciled with the spec and the observations.
-func observed(spec *v1alpha1.MessagingInboxSpec, observations Observations) *Resource {
+// reconciled returns a resource that was reconciled with the spec.
+func reconciled(spec *v1alpha1.MessagingInboxSpec) *Resource {
 	r := Load(&v1alpha1.MessagingInbox{Spec: *spec})
-	requirement, _ := ObservedRequirement(spec, observations)
-	r.setRequirement(requirement, observations.Now)
-	r.setTransports(requirement, observations)
+	requirement := Requirement(spec)
+	r.setRequirement(requirement, time.Time{})
+	r.Status.Transports = transportStatuses(requirement, nil)
 	return r
 }
 
@@ -84,7 +84,7 @@ func TestRecordsProtected_ShowsCriticalWarningFirstAndLeavesReadyAlone(t *testin
 }
 
 func TestRenewalOverdue_LastsWhileFailedMessagesWait(t *testing.T) {
-	r := observed(declared(t, doctrineOnly), Observations{})
+	r := reconciled(declared(t, doctrineOnly))
 	r.Status.Renewal = &v1alpha1.RenewalStatus{LastLateScan: wholeSeconds(start)}
 	month := start.Add(720 * time.Hour)
 	must.Equal(t, warningsOf(r, warningEvidence{Scan: scanned(r, month, "failed"), Now: month}), "RenewalOverdue")
@@ -111,7 +111,7 @@ func TestFailedMessagesMayWait_IgnoresOnlyDeclaredWorkQueues(t *testing.T) {
 		strings.Replace(doctrineOnly, "inbox: false", "inbox: false, queue: {name: failed}", 1): {"default"},
 		strings.Replace(doctrineOnly, ", queue: {name: default}", "", 1):                        nil,
 	} {
-		r := observed(declared(t, spec), Observations{})
+		r := reconciled(declared(t, spec))
 		for _, queue := range []string{"a", "default", "failed"} {
 			must.Equal(t, failedMessagesMayWait(&r.Spec, scanned(r, start, queue)), !slices.Contains(ignored, queue), spec, queue)
 		}
@@ -119,39 +119,11 @@ func TestFailedMessagesMayWait_IgnoresOnlyDeclaredWorkQueues(t *testing.T) {
 }
 
 func TestUnreadableMessages_NamesRow(t *testing.T) {
-	r := observed(declared(t, doctrineOnly), Observations{})
+	r := reconciled(declared(t, doctrineOnly))
 	scan := &v1alpha1.ScanResult{Problem: "it found 2 messages", Unreadable: 2, FirstUnreadable: "row 7\x1b"}
 	must.Equal(t, warningsOf(r, warningEvidence{Scan: scan}), "UnreadableMessages")
 	must.Equal(t, strings.TrimSpace(r.Status.Warnings[0].Subject), "row 7")
 	must.Contain(t, r.Status.Warnings[0].Message, "it found 2 messages", "Symfony will delete")
-}
-
-func TestBacklog_HoldsDeletionOnlyIfItCouldTakeTheRecord(t *testing.T) {
-	const redis = "transports: [{name: a, type: redis}]"
-	const fixed = "retention: {period: 168h, applicationPeriod: Never}\n  "
-	for name, test := range map[string]struct {
-		spec       string
-		wait       time.Duration
-		want, says string
-		raises     bool
-	}{
-		"within maxDowntime":         {redis, 24, "", "", false},
-		"within the retention":       {redis, 48, "Backlog", "still covers", true},
-		"beyond the period":          {fixed + redis, 200, "Backlog", "still covers", true},
-		"within the default period":  {"retention: {applicationPeriod: 1000h}\n  " + redis, 200, "Backlog", "still covers", true},
-		"beyond Symfony's retention": {redis, 200, "Backlog critical holds", "Symfony may delete", true},
-		"record is renewed":          {doctrineOnly, 200, "Backlog", "row 17 of transport a, has waited since 2026-06-23T04:00:00Z", false},
-	} {
-		t.Run(name, func(t *testing.T) {
-			spec, oldest := declared(t, test.spec), noon.Add(-test.wait*time.Hour)
-			observations := mergeProbes([]queuestate.Result{seen("a", queuestate.Observation{Oldest: &oldest, OldestRow: "17"})}, nil, nil, noon)
-			r, calm := observed(spec, observations), observed(spec, Observations{})
-			must.Equal(t, warningsOf(r, warningEvidence{Observations: observations, Now: noon}), test.want)
-			must.Contain(t, RecordsProtected(r.Status.Warnings).Message, test.says)
-			must.Equal(t, retentionOf(r, observations, noon), retentionOf(calm, Observations{}, noon))
-			must.Equal(t, claimOf(r, observations).Retention > claimOf(calm, Observations{}).Retention, test.raises, "lease")
-		})
-	}
 }
 
 func TestEvaluate_NotesMessagesFromBeforeRenewalWithoutWarning(t *testing.T) {

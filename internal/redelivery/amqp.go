@@ -60,7 +60,7 @@ func connectionLoss(t Transport) Setting {
 	consumerTimeout := ConsumerTimeout.of(t).plus(byDefault(consumerTimeoutSlack))
 	workerHang := t.MaxWorkerHang.or(DefaultMaxWorkerHang)
 	if consumerTimeout.Value > workerHang.Value {
-		consumerTimeout.Origin = mostInformative(consumerTimeout.Origin, workerHang.Origin)
+		consumerTimeout.Origin = derivedOrigin(consumerTimeout.Origin, workerHang.Origin)
 		return consumerTimeout
 	}
 	return workerHang

@@ -235,18 +235,6 @@ func TestWindow_UsesHopSettings(t *testing.T) {
 			relayed, []Transport{set(relay, func(t *Transport) { t.MaxDowntime = Declared(hour) })},
 			term(TermDowntime, 24*hour, OriginDefault),
 		},
-		"downtime: a message was seen to wait": {
-			set(slow, func(t *Transport) { t.LongestWait = Setting{30 * hour, OriginObserved} }), []Transport{failed},
-			term(TermDowntime, 30*hour, OriginObserved),
-		},
-		"downtime: in the outbox": {
-			relayed, []Transport{set(relay, func(t *Transport) { t.LongestWait = Setting{30 * hour, OriginObserved} })},
-			term(TermDowntime, 30*hour, OriginObserved),
-		},
-		"downtime: a wait in a failure transport is its stay": {
-			slow, []Transport{set(failed, func(t *Transport) { t.LongestWait = Setting{30 * hour, OriginObserved} })},
-			term(TermDowntime, 24*hour, OriginDefault),
-		},
 		"replay: the longest on the way": {
 			relayed, []Transport{set(relay, func(t *Transport) { t.ReplayWindow = Declared(7 * hour) })},
 			term(TermReplay, 7*hour, OriginDeclared),

@@ -48,7 +48,7 @@ func TestRequire_DeclaredWindowNeverHidesLongerSettings(t *testing.T) {
 		"amqp retries":   {Type: AMQP, Retry: daily},
 		"retry service":  {Type: Doctrine, Retry: RetryStrategy{Service: "app.retry", MaxTotal: long}},
 		"broker timeout": {Type: Redis, RedeliverTimeout: long, Retry: RetryStrategy{Service: "app.retry"}},
-		"DSN timeout":    {Type: Beanstalkd, TTR: Setting{Value: long.Value, Origin: OriginDSN}},
+		"time to run":    {Type: Beanstalkd, TTR: long},
 		"lost acks":      {Type: Doctrine, LostAcks: DeclaredCount(240)},
 		"downtime":       {Type: Custom, MaxDowntime: long},
 		"replay":         {Type: Custom, ReplayWindow: long},

@@ -16,7 +16,7 @@ const (
 // Symfony ignores the redelivery window.
 const DefaultInboxRetention = 604_800 * time.Second
 
-// The operator's defaults for values that cannot be observed. The CRD has the same defaults.
+// The operator's defaults for values that Symfony's configuration does not state. The CRD has the same defaults.
 const (
 	DefaultLostAcks       int64 = 1
 	DefaultMaxDowntime          = 24 * time.Hour

@@ -20,7 +20,7 @@ var (
 	anyRatio = rapid.OneOf(rapid.Map(rapid.Int64Range(0, 40), func(n int64) Ratio { return Ratio(n) * One / 8 }),
 		rapid.Map(rapid.Int64(), func(n int64) Ratio { return Ratio(n) }))
 	anyType = rapid.SampledFrom([]Type{AMQP, Doctrine, Redis, SQS, Beanstalkd, MongoDB, AmpSQL, Sync, InMemory, Custom})
-	setBy   = rapid.SampledFrom([]Origin{"", OriginDSN, OriginDeclared, OriginObserved})
+	setBy   = rapid.SampledFrom([]Origin{"", OriginDeclared})
 )
 
 func settings(t *Transport) map[string]*Setting {
@@ -29,7 +29,7 @@ func settings(t *Transport) map[string]*Setting {
 		"claimInterval": &t.ClaimInterval, "consumerTimeout": &t.ConsumerTimeout, "heartbeat": &t.Heartbeat,
 		"visibilityTimeout": &t.VisibilityTimeout, "ttr": &t.TTR, "maxTotal": &t.Retry.MaxTotal, "delay": &t.Retry.Delay,
 		"maxDelay": &t.Retry.MaxDelay, "maxAge": &t.MaxAge, "maxDowntime": &t.MaxDowntime, "replayWindow": &t.ReplayWindow,
-		"maxHandlerTime": &t.MaxHandlerTime, "longestWait": &t.LongestWait, "maxWorkerHang": &t.MaxWorkerHang,
+		"maxHandlerTime": &t.MaxHandlerTime, "maxWorkerHang": &t.MaxWorkerHang,
 	}
 }
 
@@ -41,7 +41,7 @@ var (
 	settingNames = []string{
 		"window", "redeliverTimeout", "checkDelayedInterval", "claimInterval", "consumerTimeout", "heartbeat",
 		"visibilityTimeout", "ttr", "maxTotal", "delay", "maxDelay", "maxAge", "maxDowntime", "replayWindow",
-		"maxHandlerTime", "maxWorkerHang", "longestWait",
+		"maxHandlerTime", "maxWorkerHang",
 	}
 	countNames = []string{"maxPending", "lostAcks", "maxRetries"}
 )

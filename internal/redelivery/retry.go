@@ -46,7 +46,7 @@ func backoffOf(t Transport) backoff {
 		multiplier: max(multiplier.Value, One),
 		jitter:     jitter.Value,
 		rounding:   kindOf(t.Type).rounding,
-		origin:     mostInformative(retries.Origin, delay.Origin, maxDelay.Origin, multiplier.Origin, jitter.Origin),
+		origin:     derivedOrigin(retries.Origin, delay.Origin, maxDelay.Origin, multiplier.Origin, jitter.Origin),
 	}
 }
 

@@ -2,8 +2,8 @@ package redelivery
 
 import "time"
 
-// Definition describes a setting that affects the redelivery window. The importer, lint, probes
-// and conditions all use it.
+// Definition describes a setting that affects the redelivery window. The importer, lint and the
+// conditions all use it.
 type Definition struct {
 	// Field is the field name in a transport's redelivery spec.
 	Field string

@@ -25,11 +25,11 @@ func multiply[T ~int64](value T, times int64) T {
 }
 
 func (s Sourced[T]) plus(other Sourced[T]) Sourced[T] {
-	return Sourced[T]{Value: add(s.Value, other.Value), Origin: mostInformative(s.Origin, other.Origin)}
+	return Sourced[T]{Value: add(s.Value, other.Value), Origin: derivedOrigin(s.Origin, other.Origin)}
 }
 
 func (s Sourced[T]) times(n Count) Sourced[T] {
-	return Sourced[T]{Value: multiply(s.Value, n.Value), Origin: mostInformative(s.Origin, n.Origin)}
+	return Sourced[T]{Value: multiply(s.Value, n.Value), Origin: derivedOrigin(s.Origin, n.Origin)}
 }
 
 // part is a component of a window. Its value is known if no field is missing.

@@ -8,19 +8,19 @@ import (
 // Origin is the source of a value.
 type Origin string
 
-// Origins, from least to most informative. A derived value takes the most informative origin of its
-// inputs, so it is a default only if all inputs are defaults.
+// Origins of a value.
 const (
 	OriginDefault  Origin = "default"
 	OriginDeclared Origin = "declared"
 )
 
-var originsByInformation = []Origin{OriginDefault, OriginDeclared}
-
-func mostInformative(origins ...Origin) Origin {
-	return slices.MaxFunc(origins, func(a, b Origin) int {
-		return slices.Index(originsByInformation, a) - slices.Index(originsByInformation, b)
-	})
+// derivedOrigin returns the origin of a value that is computed from others. It is a default only if
+// no input is declared.
+func derivedOrigin(inputs ...Origin) Origin {
+	if slices.Contains(inputs, OriginDeclared) {
+		return OriginDeclared
+	}
+	return OriginDefault
 }
 
 // Sourced is a value with its origin. If Origin is empty, the value is unset and the default

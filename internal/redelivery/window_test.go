@@ -34,8 +34,8 @@ func TestRedelivery_EachType(t *testing.T) {
 		"doctrine that polls": {
 			Transport{Type: Doctrine, CheckDelayedInterval: Declared(0)}, 3602 * second, OriginDeclared,
 		},
-		"doctrine from its DSN": {
-			Transport{Type: Doctrine, RedeliverTimeout: Setting{600 * second, OriginDSN}}, 662 * second, OriginDSN,
+		"doctrine as declared": {
+			Transport{Type: Doctrine, RedeliverTimeout: Setting{600 * second, OriginDeclared}}, 662 * second, OriginDeclared,
 		},
 		"doctrine, a negative time-out": {
 			Transport{Type: Doctrine, RedeliverTimeout: Declared(-hour)}, 62 * second, OriginDeclared,
@@ -51,9 +51,9 @@ func TestRedelivery_EachType(t *testing.T) {
 		"redis, maxHandlerTime": {
 			Transport{Type: Redis, MaxHandlerTime: Declared(5 * minute)}, (3600 + 100*(60+300)) * second, OriginDeclared,
 		},
-		"redis, maxPending observed": {
-			Transport{Type: Redis, MaxPending: Count{7, OriginObserved}, ClaimInterval: Declared(minute)},
-			(3600 + 7*(60+60)) * second, OriginObserved,
+		"redis, maxPending declared": {
+			Transport{Type: Redis, MaxPending: Count{7, OriginDeclared}, ClaimInterval: Declared(minute)},
+			(3600 + 7*(60+60)) * second, OriginDeclared,
 		},
 
 		"amqp by default: a hung worker": {Transport{Type: AMQP}, 7201100 * time.Millisecond, OriginDefault},
@@ -103,8 +103,8 @@ func TestRedelivery_EachType(t *testing.T) {
 		},
 
 		"sqs by default: the service's maximum": {Transport{Type: SQS}, (43200 + 9*60) * second, OriginDefault},
-		"sqs as observed": {
-			Transport{Type: SQS, VisibilityTimeout: Setting{30 * second, OriginObserved}}, (30 + 9*60) * second, OriginObserved,
+		"sqs as declared": {
+			Transport{Type: SQS, VisibilityTimeout: Setting{30 * second, OriginDeclared}}, (30 + 9*60) * second, OriginDeclared,
 		},
 		"sqs, nine handlers before it": {
 			Transport{Type: SQS, VisibilityTimeout: Declared(hour), MaxHandlerTime: Declared(10 * minute)},
@@ -120,8 +120,8 @@ func TestRedelivery_EachType(t *testing.T) {
 			OriginDeclared,
 		},
 		"amp SQL by default": {Transport{Type: AmpSQL}, hour, OriginDefault},
-		"amp SQL from its DSN": {
-			Transport{Type: AmpSQL, RedeliverTimeout: Setting{600 * second, OriginDSN}}, 600 * second, OriginDSN,
+		"amp SQL as declared": {
+			Transport{Type: AmpSQL, RedeliverTimeout: Setting{600 * second, OriginDeclared}}, 600 * second, OriginDeclared,
 		},
 		"a declared 0 is shown": {Transport{Type: Beanstalkd, TTR: Declared(0)}, 0, OriginDeclared},
 
@@ -143,36 +143,6 @@ func TestRedelivery_EachType(t *testing.T) {
 			want := Term{Name: TermRedelivery, Value: test.want, Origin: test.origin}
 			if !w.Bounded || !slices.Contains(w.Terms, want) {
 				t.Errorf("got %+v, want it to contain %+v", w, want)
-			}
-		})
-	}
-}
-
-// A retained message can be replayed at any time, so only the user can declare a bound.
-func TestWindow_RetainedMessagesRequireReplayWindow(t *testing.T) {
-	keeps, failed := Transport{Type: AMQP, KeepsHandled: true},
-		Transport{Type: AMQP, KeepsHandled: true, MaxAge: Declared(hour)}
-	with := func(t Transport, edit func(*Transport)) Transport { edit(&t); return t }
-	toFailed := Transport{Type: SQS, FailureTransport: "failed"}
-	for name, test := range map[string]struct {
-		transport, failed Transport
-		missing           []string
-	}{
-		"undeclared": {keeps, failed, []string{"spec.transports[orders].redelivery.replayWindow"}},
-		"default value": {
-			with(keeps, func(t *Transport) { t.ReplayWindow = Setting{Origin: OriginDefault} }), failed,
-			[]string{"spec.transports[orders].redelivery.replayWindow"},
-		},
-		"never":                        {with(keeps, func(t *Transport) { t.ReplayWindow = Declared(0) }), failed, nil},
-		"for an hour":                  {with(keeps, func(t *Transport) { t.ReplayWindow = Declared(hour) }), failed, nil},
-		"the whole window is declared": {with(keeps, func(t *Transport) { t.Window = Declared(hour) }), failed, nil},
-		"failure transport":            {toFailed, failed, []string{"spec.transports[failed].redelivery.replayWindow"}},
-		"failure transport with a declared window": {toFailed, with(failed, func(t *Transport) { t.Window = Declared(hour) }), nil},
-	} {
-		t.Run(name, func(t *testing.T) {
-			w := windowIn(at("orders", test.transport), at("failed", test.failed))
-			if !slices.Equal(w.Undeclared, test.missing) || w.Bounded != (test.missing == nil) {
-				t.Errorf("bounded: %t, missing %q, want %q", w.Bounded, w.Undeclared, test.missing)
 			}
 		})
 	}

@@ -19,8 +19,8 @@ type Claim struct {
 	// Scope identifies the scanned queues and the transports whose records are renewed. If empty,
 	// nothing is scanned and the lease has no safe cutoff.
 	Scope string
-	// Provisional reports that Retention may still be too low, because some transports have not been
-	// probed yet. A provisional claim never lowers the stored retention.
+	// Provisional reports that Retention may still be too low, because the writer lacks the state of
+	// earlier specs. A provisional claim never lowers the stored retention.
 	Provisional bool
 	// Lost is when a loss of records was last detected, in whole seconds, or zero. See Completeness.
 	Lost time.Time
