@@ -11,7 +11,7 @@ require (
 	github.com/prometheus/client_golang v1.24.0 // metrics
 	github.com/prometheus/client_model v0.6.2 // metrics: series that share their labels
 	github.com/rabbitmq/amqp091-go v1.16.0 // tests: RabbitMQ client
-	github.com/redis/go-redis/v9 v9.23.0 // Redis probes and scans
+	github.com/redis/go-redis/v9 v9.23.0 // scans of Redis queues
 	github.com/robfig/cron/v3 v3.0.1 // cron schedules
 	github.com/rogpeppe/go-internal v1.16.0 // tests: CLI scripts
 	github.com/spf13/cobra v1.10.2 // CLI commands

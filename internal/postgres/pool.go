@@ -7,7 +7,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 )
 
-// Pool holds one connection for the duration of one task, such as a reconcile or a probe. It is a
+// Pool holds one connection for the duration of one task, such as a reconcile or a scan. It is a
 // pool because a timeout closes a connection, and the task's next query then needs a new one.
 //
 // While a transaction or a result is open, another query on the Pool waits for it.

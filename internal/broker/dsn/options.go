@@ -151,30 +151,6 @@ func (d *DSN) AMQPPath() (virtualHost, exchange string) {
 	return cmp.Or(Unescape(virtualHost), "/"), cmp.Or(exchange, "messages")
 }
 
-// KeepsHandled reports whether the DSN makes the broker keep messages that may have been handled. If
-// such an option has an invalid value, KeepsHandled errs on the safe side and returns true.
-func (d *DSN) KeepsHandled() bool {
-	switch d.Type {
-	case redelivery.AMQP:
-		return slices.ContainsFunc(d.Query, func(option Option) bool {
-			return option.Name == "queues" && len(option.Sub) > 0 &&
-				slices.Equal(option.Sub[1:], []string{"arguments", "x-dead-letter-exchange"})
-		})
-	case redelivery.Beanstalkd:
-		return d.overrides("bury_on_reject", false)
-	case redelivery.Redis:
-		return d.overrides("delete_after_ack", true) || d.overrides("delete_after_reject", true)
-	}
-	return false
-}
-
-// overrides reports whether a boolean option is set to anything other than its default.
-func (d *DSN) overrides(name string, defaultValue bool) bool {
-	text, found := d.lookup(name)
-	value, valid := ParseBool(text)
-	return found && (!valid || value != defaultValue)
-}
-
 // ParseBool implements PHP's FILTER_VALIDATE_BOOLEAN.
 func ParseBool(text string) (value, valid bool) {
 	switch strings.ToLower(strings.TrimSpace(text)) {

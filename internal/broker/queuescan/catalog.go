@@ -46,7 +46,7 @@ type Tables struct {
 	// Copies have only the columns, such as a history table or the result of CREATE TABLE AS.
 	Copies []string
 	// Named are the tables that queue.table names, whatever their schema and columns. The values are
-	// the names under which they are read, so that a scan refuses an ambiguous name as a probe does.
+	// the names under which they are read, so that a scan refuses an ambiguous name.
 	Named map[string]string
 	// Missing are the values of queue.table for which no table exists.
 	Missing []string
@@ -144,7 +144,7 @@ func ScanOtherTables(
 	ctx context.Context, inbox Target, selection Selection, visit func(Message) error,
 ) (sources []dsn.Source, missing []string, err error) {
 	var found Tables
-	pool, err := inbox.Open(ctx)
+	pool, err := inbox.open(ctx)
 	if err == nil {
 		found, err = FindTables(ctx, pool, inbox.InboxSchema, "", selection.Named)
 		pool.Close() // Each scan opens its own connection.

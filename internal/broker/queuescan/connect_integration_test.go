@@ -4,6 +4,7 @@ package queuescan
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -72,23 +73,11 @@ func redisTarget(t *testing.T, dsn string, certificate *certificates.Certificate
 }
 
 // expectFailure checks the error of a scan, which must not contain the test password.
-func expectFailure(t *testing.T, target Target, reason string, words ...string) {
+func expectFailure(t *testing.T, target Target, words ...string) {
 	t.Helper()
 	err := scanError(t, target)
-	var failure *Failure
-	if !errors.As(err, &failure) || failure.Reason != reason {
-		t.Fatalf("error %v, want reason %s", err, reason)
-	}
-	must.Contain(t, err.Error(), words...)
-	must.Equal(t, strings.Contains(err.Error(), "hunter2"), false, "password in the error")
-}
-
-func TestScan_ReadsStreamOverTLS(t *testing.T) {
-	certificate := newCertificate(t)
-	server := brokers.RunRedisTLS(t, *certificate)
-	ids := seedFailed(t, server.Client())
-	expectIDs(t, redisTarget(t, server.URL(), certificate), ids)
-	expectFailure(t, redisTarget(t, server.URL(), nil), ReasonTLSFailed, `transport "failed"`, "untrusted CA", "queue.caSecretRef")
+	must.Fail(t, err, words...)
+	must.Equal(t, strings.Contains(fmt.Sprint(err), "hunter2"), false, "password in the error")
 }
 
 func TestScan_ReadsOtherDatabaseOverTLS(t *testing.T) {
@@ -100,37 +89,120 @@ func TestScan_ReadsOtherDatabaseOverTLS(t *testing.T) {
 	target := func(url string) Target {
 		return must.Get(NewDoctrineTarget("failed", "", Place{}, connect.Config(t, url))).Or(t)
 	}
-	expectFailure(t, target(bare+"?sslmode=verify-full"), ReasonTLSFailed, `transport "failed"`, "untrusted CA")
+	expectFailure(t, target(bare+"?sslmode=verify-full"), `transport "failed"`, "untrusted CA")
 	expectIDs(t, target(url), []string{"a", "b"})
 }
 
-func TestScan_NamesMissingRedisPermission(t *testing.T) {
-	_, client := newStream(t)
-	must.Succeed(t, client.XAdd(t.Context(), &redis.XAddArgs{Stream: "failed", Values: []any{"message_id", "a"}}).Err())
-	for name, test := range map[string]struct {
-		rules            string
-		password, reason string
-		wantText         string
-	}{
-		"wrong password": {
-			"~* +@all", "hunter2-wrong", ReasonAuthenticationFailed, "refused the user or the password",
-		},
-		"denied command": {
-			"~* +@all -zrevrange", "hunter2", ReasonPermissionDenied,
-			"grant it with ACL SETUSER (+zrevrange)",
-		},
-		"denied key": {
-			"~failed +@all", "hunter2", ReasonPermissionDenied, "ACL SETUSER (~failed ~failed__queue)",
-		},
+// expectTimeout scans a server that does not answer.
+func expectTimeout(t *testing.T, target Target, words ...string) {
+	t.Helper()
+	target.timeout = 300 * time.Millisecond
+	target.Limits.ConnectTimeout = target.timeout
+	_, err := Scan(t.Context(), []Target{target}, func(Message) error { return nil })
+	must.Fail(t, err, words...)
+}
+
+// redisDo sends commands whose arguments are separated by spaces.
+func redisDo(t *testing.T, server *brokers.Redis, commands ...string) {
+	t.Helper()
+	client := server.Client()
+	defer func() { _ = client.Close() }()
+	for _, command := range commands {
+		var arguments []any
+		for word := range strings.FieldsSeq(command) {
+			arguments = append(arguments, word)
+		}
+		must.Succeed(t, client.Do(t.Context(), arguments...).Err())
+	}
+}
+
+// readCommands are the ACL rules that a scan needs.
+const readCommands = "~* +xinfo|groups +xrange +zrevrange"
+
+func TestScan_FindsStreamLikeSymfony(t *testing.T) {
+	server := brokers.RunRedis(t)
+	ids := seedFailed(t, server.Client())
+	for name, dsn := range map[string]string{
+		"path":          server.URL() + "/failed/workers",
+		"query":         server.URL() + "?stream=failed",
+		"valkey scheme": "valkey://" + server.Address() + "/failed",
+		"Unix socket":   server.SocketURL() + "?stream=failed",
 	} {
 		t.Run(name, func(t *testing.T) {
-			arguments := []any{"ACL", "SETUSER", "reader", "reset", "on", ">hunter2"}
-			for rule := range strings.FieldsSeq(test.rules) {
-				arguments = append(arguments, rule)
-			}
-			must.Succeed(t, client.Do(t.Context(), arguments...).Err())
-			url := "redis://reader:" + test.password + "@" + client.Options().Addr + "/failed"
-			expectFailure(t, redisTarget(t, url, nil), test.reason, test.wantText)
+			expectIDs(t, must.Get(NewTarget("failed", redelivery.Redis, dsn, Place{})).Or(t), ids)
 		})
 	}
+}
+
+func TestScan_ReadsLoginAndPortLikeSymfony(t *testing.T) {
+	server := brokers.RunRedis(t)
+	ids := seedFailed(t, server.Client())
+	redisDo(t, server, "ACL SETUSER app on >lantern "+readCommands, "CONFIG SET requirepass hunter2")
+	socket := strings.TrimPrefix(server.SocketURL(), "redis://")
+	host, port, _ := strings.Cut(server.Address(), ":")
+	for name, dsn := range map[string]string{
+		"password without slashes": "redis:hunter2@" + socket,
+		"user without slashes":     "redis:app:lantern@" + socket,
+		"auth list":                server.URL() + "?auth[]=app&auth[]=lantern",
+		"auth list without user":   server.URL() + "?auth[]=hunter2",
+		"auth list with indexes":   server.URL() + "?auth[1]=lantern&auth[0]=app",
+		"auth map":                 server.URL() + "?auth[user]=app&auth[pass]=lantern",
+		"auth overrides login":     "redis://app:wrong@" + server.Address() + "?auth=hunter2",
+		"port option":              "redis://hunter2@" + host + "?port=" + port,
+		"port overrides option":    "redis://hunter2@" + server.Address() + "?port=1",
+	} {
+		t.Run(name, func(t *testing.T) { expectIDs(t, redisTarget(t, dsn, nil), ids) })
+	}
+}
+
+func TestScan_ExplainsRedisFailures(t *testing.T) {
+	server := brokers.RunRedis(t)
+	redisDo(t, server, "XGROUP CREATE failed symfony 0 MKSTREAM", "SET text value",
+		"ACL SETUSER noxrange on >hunter2 ~* +@all -xrange",
+		"ACL SETUSER nozrevrange on >hunter2 ~* +@all -zrevrange",
+		"ACL SETUSER noxinfo on >hunter2 ~* +@all -xinfo",
+		"ACL SETUSER onekey on >hunter2 ~failed +@all")
+	at := server.Address()
+	for name, test := range map[string]struct{ dsn, want string }{
+		"key of another type": {"redis://" + at + "/text", "has no stream text"},
+		"wrong password":      {"redis://onekey:hunter2wrong@" + at + "/failed", "refused the user or the password"},
+		"XRANGE denied":       {"redis://noxrange:hunter2@" + at + "/failed", "grant it with ACL SETUSER (+xrange)"},
+		"ZREVRANGE denied":    {"redis://nozrevrange:hunter2@" + at + "/failed", "grant it with ACL SETUSER (+zrevrange)"},
+		"XINFO denied":        {"redis://noxinfo:hunter2@" + at + "/failed", "grant it with ACL SETUSER (+xinfo"},
+		"key denied":          {"redis://onekey:hunter2@" + at + "/failed", "ACL SETUSER (~failed ~failed__queue)"},
+		"not a cluster":       {"redis:?host[" + at + "]&stream=failed", "is not a cluster"},
+		"not a sentinel":      {"redis://" + at + "/failed?sentinel=mymaster", "is not a sentinel: use the Sentinel port"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			expectFailure(t, must.Get(NewTarget("failed", redelivery.Redis, test.dsn, Place{})).Or(t), at, test.want)
+		})
+	}
+	t.Run("TLS on a plaintext port", func(t *testing.T) {
+		expectTimeout(t, redisTarget(t, "rediss://"+at, nil), at, "did not answer")
+	})
+}
+
+func TestScan_ExplainsDoctrineFailures(t *testing.T) {
+	url := pgtest.Shared(t).NewDatabase(t)
+	pgtest.ExecuteAt(t, url, symfony.MessagesTable, `CREATE TABLE other (id bigint)`)
+	role := pgtest.NewRole(t, url)
+	for name, test := range map[string]struct{ url, table, want string }{
+		"no such table":      {url, "nothing", `has no table "nothing"`},
+		"no such schema":     {url, "nowhere.messenger_messages", `has no table "nowhere"."messenger_messages"`},
+		"other columns":      {url, "other", `"other" lacks the column `},
+		"wrong password":     {pgtest.As(t, url, role.Name, "hunter2x"), "", "password"},
+		"connection refused": {"postgresql://app:hunter2@127.0.0.1:1/shop?sslmode=disable", "", "127.0.0.1:1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			target := doctrineTarget(t, test.url)
+			target.Place.Table = test.table
+			expectFailure(t, target, test.want)
+		})
+	}
+}
+
+func TestScan_NamesLockHolder(t *testing.T) {
+	target, conn := newTable(t)
+	pgtest.Execute(t, conn, "BEGIN; LOCK TABLE messenger_messages IN ACCESS EXCLUSIVE MODE")
+	expectFailure(t, target, `"messenger_messages" is locked by`, fmt.Sprint(conn.PgConn().PID()))
 }

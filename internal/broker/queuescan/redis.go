@@ -2,19 +2,18 @@ package queuescan
 
 import (
 	"cmp"
-	"context"
-	"errors"
-	"regexp"
+	"net"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/redis/go-redis/v9"
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 )
 
-// EntryTime returns the time in the ID of a stream entry, or the zero time.
-func EntryTime(id string) time.Time {
+// entryTime returns the time in the ID of a stream entry, or the zero time.
+func entryTime(id string) time.Time {
 	digits, _, _ := strings.Cut(id, "-")
 	milliseconds, err := strconv.ParseInt(digits, 10, 64)
 	if err != nil || milliseconds <= 0 {
@@ -23,53 +22,101 @@ func EntryTime(id string) time.Time {
 	return time.UnixMilli(milliseconds)
 }
 
-// IsReplica reports whether the server is a replica, whose data may be arbitrarily stale. It uses
-// HELLO, which needs no ACL permission. Cluster clients always read from masters.
-func IsReplica(ctx context.Context, client redis.UniversalClient) (bool, error) {
-	server, single := client.(*redis.Client)
-	if !single {
-		return false, nil
-	}
-	reply, err := server.Do(ctx, "HELLO").Result()
-	var unknown redis.Error
-	if errors.As(err, &unknown) { // before redis 6.2
-		return false, nil
-	}
-	fields, _ := reply.([]any) // alternating names and values
-	at := slices.Index(fields, any("role"))
-	return at >= 0 && at+1 < len(fields) && fields[at+1] == "replica", err
+// defaultStream is the stream of a DSN that names none, and of the DSN in Symfony's recipe.
+const defaultStream = "messages"
+
+// streamKeys returns a Redis transport's stream key and the key of its delayed messages.
+func (t Target) streamKeys() (stream, delayed string) {
+	stream = cmp.Or(t.Place.Queue, t.option("stream", defaultStream))
+	return stream, stream + "__queue"
 }
 
-// The commands and error codes that may appear in messages. Other server text is never displayed.
-var (
-	deniedCommand = regexp.MustCompile(
-		`'(xinfo|xinfo\|groups|xlen|xpending|xrange|zcount|zrevrange|cluster|cluster\|slots|command|select)' command`)
-	redisCode = regexp.MustCompile(`^(LOADING|BUSY|MASTERDOWN|MISCONF|OOM|READONLY|TRYAGAIN|DENIED)\b`)
-)
+// assumesDefaultStream reports whether the stream has Symfony's default name although the spec does not
+// state that name.
+func (t Target) assumesDefaultStream() bool {
+	stream, _ := t.streamKeys()
+	return stream == defaultStream && t.Place.Queue == ""
+}
 
-// explainRedis converts the text of an error reply into a Failure.
-func explainRedis(target Target, reply string) *Failure {
-	broker := target.Broker()
-	stream, delayed := target.StreamKeys()
-	code, _, _ := strings.Cut(reply, " ")
-	switch command := deniedCommand.FindStringSubmatch(reply); {
-	case strings.Contains(reply, "no such key"), code == "WRONGTYPE", code == "NOGROUP":
-		return failed(ReasonQueueNotFound,
-			"%s has no stream %s: check queue.name, or run messenger:setup-transports", broker, stream)
-	case code == "WRONGPASS", code == "NOAUTH", strings.HasPrefix(reply, "ERR AUTH"):
-		return failed(ReasonAuthenticationFailed, "%s refused the user or the password: correct the DSN", broker)
-	case code == "NOPERM" && command != nil:
-		return failed(ReasonPermissionDenied, "%s: a command is denied: grant it with ACL SETUSER (+%s)", broker, command[1])
-	case code == "NOPERM":
-		return failed(ReasonPermissionDenied, "%s: a key is denied: grant it with ACL SETUSER (~%s ~%s)", broker, stream, delayed)
-	case code == "CLUSTERDOWN":
-		return failed(ReasonUnreachable, "%s: some cluster slots have no node: check redis-cli cluster info", broker)
-	case strings.Contains(reply, "cluster support disabled"):
-		return failed(ReasonInvalidURL, "%s is not a cluster: use a single host in the DSN", broker)
-	case code == "MOVED":
-		return failed(ReasonInvalidURL,
-			"%s is a cluster node: list several hosts in the DSN, as in redis://a:6379,redis://b:6379/stream", broker)
-	default:
-		return failed(ReasonUnexpectedError, "%s returned %s: see its log", broker, cmp.Or(redisCode.FindString(reply), "an error"))
+// keyspace identifies the Redis database that holds the stream, without credentials: the broker's
+// address, the database number unless it is 0, and the name of a Sentinel-managed master.
+func (t Target) keyspace() string {
+	selectors := url.Values{}
+	if database, err := t.databaseNumber(); err == nil && database != 0 {
+		selectors.Set("dbindex", strconv.Itoa(database))
 	}
+	if master := t.masterName(); master != "" {
+		selectors.Set("sentinel_master", master)
+	}
+	if len(selectors) == 0 {
+		return t.Broker()
+	}
+	return t.Broker() + "?" + selectors.Encode()
+}
+
+func (t Target) databaseNumber() (int, error) { return strconv.Atoi(t.option("dbindex", "0")) }
+
+// masterName returns the Sentinel master name, or "" if the DSN does not use Sentinel.
+func (t Target) masterName() string {
+	return t.option("sentinel", t.option("redis_sentinel", t.option("sentinel_master", "")))
+}
+
+// isCluster reports whether the DSN names a Redis cluster. Symfony 8.1 refuses redis_cluster, so no
+// message recommends that option.
+func (t Target) isCluster() bool {
+	if t.masterName() != "" {
+		return false
+	}
+	listsNodes := len(redisAddresses(t)) > 1 || len(t.subOptions("host")) > 0
+	return listsNodes || dsn.IsTrue(t.dsn.Option("redis_cluster"))
+}
+
+// redisAddresses returns the DSN's hosts. It falls back to the host[...] options, then to a Unix
+// socket path.
+func redisAddresses(target Target) []string {
+	var addresses []string
+	for host := range strings.SplitSeq(target.redisHost(), ",") {
+		if host = strings.TrimSpace(host); host != "" {
+			addresses = append(addresses, redisAddress(host))
+		}
+	}
+	if len(addresses) > 0 {
+		return addresses
+	}
+	for host := range target.subOptions("host") {
+		addresses = append(addresses, redisAddress(host))
+	}
+	slices.Sort(addresses)
+	// Require an absolute path. Addresses are printed, and the path of a truncated DSN such as
+	// redis:user:password is a login.
+	if socket := target.dsn.Path; len(addresses) == 0 && strings.HasPrefix(socket, "/") {
+		addresses = append(addresses, socket)
+	}
+	return addresses
+}
+
+// redisHost returns the URL's hosts. As in Symfony, it appends the port option if the URL has a
+// single host without a port.
+func (t Target) redisHost() string {
+	port := t.dsn.Option("port")
+	_, err := strconv.ParseUint(port, 10, 16)
+	isSingleHost := t.dsn.Host != "" && !strings.Contains(t.dsn.Host, ",")
+	if err != nil || !isSingleHost {
+		return t.dsn.Host
+	}
+	return withPort(t.dsn.Host, port)
+}
+
+func redisAddress(host string) string {
+	if strings.HasPrefix(host, "/") {
+		return strings.TrimSuffix(host, ":") // Symfony marks a socket with a trailing colon
+	}
+	return withPort(host, "6379")
+}
+
+func withPort(host, port string) string {
+	if _, _, err := net.SplitHostPort(host); err == nil {
+		return host
+	}
+	return net.JoinHostPort(strings.Trim(host, "[]"), port)
 }

@@ -76,7 +76,7 @@ func (t Target) redisTLSConfig(host string) *tls.Config {
 }
 
 // nodeError is a dial error for a cluster node or a Sentinel-managed master. It has no Unwrap method,
-// because the client library would then redial until the probe times out.
+// because the client library would then redial until the request times out.
 type nodeError struct {
 	suffix string // follows the broker's address in messages
 	cause  error
@@ -85,7 +85,7 @@ type nodeError struct {
 func (e *nodeError) Error() string { return e.cause.Error() }
 
 // dialClusterNode does not name the node in errors. The client tries nodes in random order, so the
-// message would vary between probes.
+// message would vary between runs.
 func (t Target) dialClusterNode(ctx context.Context, network, address string) (conn net.Conn, err error) {
 	if err = checkNode(address); err == nil {
 		conn, err = t.dialRedis(ctx, network, address)
@@ -138,24 +138,29 @@ func (t Target) findMaster(ctx context.Context) (string, error) {
 	return "", errors.Join(failures...)
 }
 
+// maxSentinelReplyBytes limits a sentinel's reply. It is small, because all sentinels are asked at once.
+const maxSentinelReplyBytes = 64 << 10
+
 // askSentinel returns the master's address. Errors never quote the reply, which could echo the password.
 func (t Target) askSentinel(ctx context.Context, address string) (string, error) {
 	user, password := t.sentinelLogin()
+	t.LargestReply = maxSentinelReplyBytes
 	client := redis.NewSentinelClient(t.redisOptions(address, user, password).Simple())
 	defer func() { _ = client.Close() }()
+	client.AddHook(commandHook(t.recoverPanic))
 	found, err := client.GetMasterAddrByName(ctx, t.masterName()).Result()
 	switch {
 	case errors.Is(err, redis.Nil):
-		return "", failed(ReasonQueueNotFound,
-			"%s: the sentinels know no master named %s: correct sentinel_master in the DSN", t.Broker(), t.masterName())
+		return "", failed("%s: the sentinels know no master named %s: correct sentinel_master in the DSN",
+			t.Broker(), t.masterName())
 	case redis.HasErrorPrefix(err, "unknown command"):
-		return "", failed(ReasonInvalidURL, "%s is not a sentinel: use the Sentinel port, usually 26379", t.Broker())
+		return "", failed("%s is not a sentinel: use the Sentinel port, usually 26379", t.Broker())
 	case redis.HasErrorPrefix(err, "NOAUTH"), redis.HasErrorPrefix(err, "WRONGPASS"):
-		return "", failed(ReasonAuthenticationFailed,
-			"%s: the sentinels refuse the login: correct the DSN's auth option, or set the transport's sentinel-password", t.Broker())
+		return "", failed("%s: the sentinels refuse the login: correct the DSN's auth option, or set the transport's sentinel-password",
+			t.Broker())
 	case redis.HasErrorPrefix(err, "NOPERM"):
-		return "", failed(ReasonPermissionDenied,
-			"%s: the sentinels deny a command: grant +sentinel|get-master-addr-by-name", t.Broker())
+		return "", failed("%s: the sentinels deny a command: grant +sentinel|get-master-addr-by-name",
+			t.Broker())
 	case err != nil:
 		return "", err
 	case len(found) != 2:
@@ -169,19 +174,8 @@ func (t Target) askSentinel(ctx context.Context, address string) (string, error)
 // without connecting to it.
 const maxClusterNodes = 500
 
-// nodeLimitHook enforces maxClusterNodes before the library creates a client for each node.
-type nodeLimitHook struct{}
-
-// DialHook implements redis.Hook.
-func (nodeLimitHook) DialHook(next redis.DialHook) redis.DialHook { return next }
-
-// ProcessPipelineHook implements redis.Hook. CLUSTER SLOTS is never pipelined.
-func (nodeLimitHook) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
-	return next
-}
-
-// ProcessHook counts the nodes in a CLUSTER SLOTS reply.
-func (nodeLimitHook) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
+// limitNodes enforces maxClusterNodes before the library creates a client for each node.
+func limitNodes(next redis.ProcessHook) redis.ProcessHook {
 	return func(ctx context.Context, command redis.Cmder) error {
 		err := next(ctx, command)
 		slots, isMap := command.(*redis.ClusterSlotsCmd)

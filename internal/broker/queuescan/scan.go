@@ -134,15 +134,15 @@ func scanAll(ctx context.Context, targets []Target, how mode, visit func(Message
 			sources = append(sources, source)
 		case slices.Contains(how.named, table):
 			unread.add(table, "table %s cannot be read: %s. To exclude the table, set scan: false on its transport",
-				table, Explain(target, err))
+				table, explain(target, err))
 		case how.otherTables:
 			unread.add(table, "%s looks like a queue table but cannot be read: %s. %s",
-				table, Explain(target, err), ExclusionAdvice(table))
+				table, explain(target, err), ExclusionAdvice(table))
 		case errors.Is(err, errNoStream):
 			unread.add(source.String(), "%s does not exist. If the name is wrong, no record of transport %q is renewed: "+
 				"correct it in the DSN or in queue.name. Otherwise run messenger:setup-transports", source, target.Transport)
 		default:
-			firstErr = cmp.Or(firstErr, fmt.Errorf("scan transport %q: %w", target.Transport, Explain(target, err)))
+			firstErr = cmp.Or(firstErr, fmt.Errorf("scan transport %q: %w", target.Transport, explain(target, err)))
 		}
 	}
 	if firstErr == nil && unread.Sources != nil {
@@ -160,10 +160,10 @@ func queueOwners(targets []Target, table Target) map[string]string {
 		if !target.SameTable(table) {
 			continue
 		}
-		if !target.NamesQueue() {
+		if !target.namesQueue() {
 			return nil
 		}
-		_, name := target.DoctrineTable()
+		_, name := target.doctrineTable()
 		if _, isShared := owners[name]; isShared {
 			owners[name] = ""
 		} else {

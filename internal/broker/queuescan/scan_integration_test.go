@@ -69,9 +69,9 @@ type scanResult struct {
 func retryTimeouts(read func() error) (err error) {
 	wait.Within(2*time.Minute, 100*time.Millisecond, func() bool {
 		err = read()
-		var failure *Failure
-		return !errors.As(err, &failure) ||
-			failure.Reason != ReasonNoAnswer && !strings.Contains(failure.Message, "no answer in time")
+		text := fmt.Sprint(err)
+		timedOut := strings.Contains(text, "did not answer") || strings.Contains(text, "no answer in time")
+		return !timedOut
 	})
 	return err
 }
@@ -212,8 +212,8 @@ func TestScan_FailsOnUnreadableQueue(t *testing.T) {
 	failed, conn := newTable(t)
 	pgtest.Execute(t, conn, `DROP TABLE messenger_messages`)
 	down := must.Get(NewTarget("failed", redelivery.Redis, "redis://:hunter2@127.0.0.1:1/failed", Place{})).Or(t)
-	expectFailure(t, failed, ReasonQueueNotFound)
-	expectFailure(t, down, ReasonUnreachable)
+	expectFailure(t, failed, `has no table "messenger_messages"`)
+	expectFailure(t, down, "127.0.0.1:1: the connection was refused")
 }
 
 func TestScan_DistinguishesTablesBySearchPath(t *testing.T) {

@@ -13,7 +13,6 @@ import (
 
 	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/egress"
-	"github.com/messaginginbox/operator/internal/errclass"
 )
 
 // errNoStream reports a missing stream. Symfony creates a failure stream only at the first failure.
@@ -23,20 +22,20 @@ var errNoStream = errors.New("the stream does not exist")
 // message before it removes the old one, so a message that moves is seen at least once. The end of
 // the stream is read again for delayed messages that became due during the scan.
 func scanStream(ctx context.Context, target Target, details bool, visit func(Message) error) (dsn.Source, error) {
-	client, err := NewRedis(target)
+	client, err := newRedis(target)
 	if err != nil {
 		return dsn.Source{}, err
 	}
 	defer func() { _ = client.Close() }() // nothing was written
-	replica, err := IsReplica(ctx, client)
+	replica, err := isReplica(ctx, client)
 	if err != nil {
 		return dsn.Source{}, err
 	}
 
-	stream, delayed := target.StreamKeys()
-	source := dsn.Source{Name: "stream " + stream, Server: target.Keyspace()}
+	stream, delayed := target.streamKeys()
+	source := dsn.Source{Name: "stream " + stream, Server: target.keyspace()}
 	visitEntry := func(row, entry string) error {
-		m := Message{Source: source, Queue: target.Transport, Transport: target.Transport, Row: row, Created: EntryTime(row)}
+		m := Message{Source: source, Queue: target.Transport, Transport: target.Transport, Row: row, Created: entryTime(row)}
 		readEntry(entry).fill(&m, details)
 		return visit(m)
 	}
@@ -48,19 +47,13 @@ func scanStream(ctx context.Context, target Target, details bool, visit func(Mes
 		_, err = scanEntries(ctx, client, stream, next, visitEntry)
 	}
 	if replica {
-		return source, &Failure{
-			Reason:  errclass.ReasonReadOnly,
-			Message: target.Broker() + " is a replica and may lack messages: point the URL at its master",
-		}
+		return source, failed("%s is a replica and may lack messages: point the URL at its master", target.Broker())
 	}
 	// Symfony's default stream is usually the work queue. It exists, so its scan would look complete,
 	// and permit deleting the records of the failed messages.
-	if err == nil && target.AssumesDefaultStream() {
-		return source, &Failure{
-			Reason: errclass.ReasonInvalidURL,
-			Message: "the DSN selects Symfony's default stream " + stream + ", which is usually the work queue: " +
-				"set queue.name to the name of the transport's stream",
-		}
+	if err == nil && target.assumesDefaultStream() {
+		return source, failed("the DSN selects Symfony's default stream %s, which is usually the work queue: "+
+			"set queue.name to the name of the transport's stream", stream)
 	}
 	if err == nil && next == "-" {
 		// No entry was found, but XRANGE also returns nothing for a misspelled stream name. XINFO
@@ -223,5 +216,5 @@ func (p *pager) skip(err error) bool {
 
 func isOversized(err error) bool {
 	var response *egress.ResponseError
-	return errors.As(err, &response) && !response.Slow
+	return errors.As(err, &response)
 }

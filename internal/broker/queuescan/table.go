@@ -53,7 +53,7 @@ SELECT EXISTS (SELECT FROM pg_catalog.pg_attribute WHERE attrelid = $1::text::re
 // scanTable reads all queues of a Doctrine table in a single snapshot, so it cannot miss a message
 // that moves from one queue to another during the scan.
 func scanTable(ctx context.Context, target Target, details bool, visit func(Message) error) (dsn.Source, error) {
-	pool, err := target.Open(ctx)
+	pool, err := target.open(ctx)
 	if err != nil {
 		return dsn.Source{}, err
 	}
@@ -73,7 +73,7 @@ func scanTable(ctx context.Context, target Target, details bool, visit func(Mess
 		table, err := lockTable(ctx, tx, target)
 		if refused := (*errclass.Failure)(nil); errors.As(err, &refused) {
 			// The table may lack messages, but the records of the visible ones must still be renewed.
-			name, _ := target.DoctrineTable()
+			name, _ := target.doctrineTable()
 			table = name.Sanitize()
 			partial = err
 			_, err = tx.Exec(ctx, "SET LOCAL row_security = on")
@@ -121,7 +121,7 @@ func nameLockHolders(ctx context.Context, q postgres.Querier, target Target, err
 	if err == nil || postgres.Classify(err).Reason != errclass.ReasonLockTimeout {
 		return err
 	}
-	name, _ := target.DoctrineTable()
+	name, _ := target.doctrineTable()
 	var oid uint32
 	if q.QueryRow(ctx, "SELECT $1::text::regclass::oid", name.Sanitize()).Scan(&oid) != nil {
 		return err
@@ -142,7 +142,7 @@ func nameLockHolders(ctx context.Context, q postgres.Querier, target Target, err
 // empty. LOCK is the only statement that takes no snapshot, and a role with only column privileges
 // cannot use it.
 func keepSnapshot(ctx context.Context, tx pgx.Tx, target Target) (bool, error) {
-	name, _ := target.DoctrineTable()
+	name, _ := target.doctrineTable()
 	_, err := tx.Exec(ctx, "SAVEPOINT before_lock; LOCK TABLE "+name.Sanitize()+" IN ACCESS SHARE MODE; "+
 		"RELEASE before_lock; SET TRANSACTION ISOLATION LEVEL REPEATABLE READ")
 	// Classes 42 and 3F cover privileges, and missing or unsuitable relations. lockTable explains these.
@@ -246,7 +246,7 @@ func lockTable(ctx context.Context, tx pgx.Tx, target Target) (string, error) {
 	if facts.InRecovery {
 		return "", facts.Check()
 	}
-	table, err := target.HoldTable(ctx, tx)
+	table, err := target.holdTable(ctx, tx)
 	if err != nil {
 		return "", err
 	}
@@ -265,7 +265,7 @@ func lockTable(ctx context.Context, tx pgx.Tx, target Target) (string, error) {
 // message that a worker is handling still has its row. A missing table is an error, because it
 // may be in the middle of a restore.
 func TableIsEmpty(ctx context.Context, target Target) (empty bool, err error) {
-	pool, err := target.Open(ctx)
+	pool, err := target.open(ctx)
 	if err != nil {
 		return false, err
 	}

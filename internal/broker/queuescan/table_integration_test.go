@@ -3,14 +3,11 @@
 package queuescan
 
 import (
-	"errors"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
@@ -37,50 +34,49 @@ func TestScan_ReadsAndReportsPartlyVisibleTable(t *testing.T) {
 	visible := map[string]int{"row-level security": 100, "forced row-level security": 100, "view": 100, "subscription": 500}
 	for name, test := range map[string]struct {
 		setUp    string
-		reason   string // "" when all messages are read
-		wantText string
+		wantText string // "" when all messages are read
 	}{
-		"row-level security": {rowSecurity, errclass.ReasonRowLevelSecurity, "BYPASSRLS"},
-		"BYPASSRLS":          {rowSecurity + `; ALTER ROLE {role} BYPASSRLS`, "", ""},
-		"table owner":        {rowSecurity + `; ALTER TABLE messenger_messages OWNER TO {role}`, "", ""},
+		"row-level security": {rowSecurity, "BYPASSRLS"},
+		"BYPASSRLS":          {rowSecurity + `; ALTER ROLE {role} BYPASSRLS`, ""},
+		"table owner":        {rowSecurity + `; ALTER TABLE messenger_messages OWNER TO {role}`, ""},
 		"forced row-level security": {
 			rowSecurity + `; ALTER TABLE messenger_messages OWNER TO {role};
 			ALTER TABLE messenger_messages FORCE ROW LEVEL SECURITY`,
-			errclass.ReasonRowLevelSecurity, "NO FORCE ROW LEVEL SECURITY",
+			"NO FORCE ROW LEVEL SECURITY",
 		},
 		"view": {
 			renamed + `CREATE VIEW messenger_messages AS SELECT * FROM all_messages WHERE id <= 100;
 			GRANT SELECT ON messenger_messages TO {role}`,
-			errclass.ReasonSchemaMismatch, "is a view",
+			"is a view",
 		},
 		"another table in the search_path": {
 			`CREATE SCHEMA {role} AUTHORIZATION {role};
 			CREATE TABLE {role}.messenger_messages (LIKE messenger_messages);
 			GRANT SELECT ON messenger_messages, {role}.messenger_messages TO {role}`,
-			errclass.ReasonAmbiguousTable, "queue.table",
+			"queue.table",
 		},
 		"one partition": {
 			renamed + `CREATE TABLE parts (LIKE all_messages) PARTITION BY LIST (queue_name);
 			CREATE TABLE messenger_messages PARTITION OF parts DEFAULT;
 			GRANT SELECT ON messenger_messages TO {role}`,
-			errclass.ReasonSchemaMismatch, "one partition",
+			"one partition",
 		},
 		"subscription": {
 			`GRANT SELECT ON messenger_messages TO {role};
 			INSERT INTO pg_subscription_rel VALUES (1, 'messenger_messages'::regclass, 'r', NULL)`,
-			errclass.ReasonSchemaMismatch, "is filled by a subscription",
+			"is filled by a subscription",
 		},
 		"column privileges": {
-			`GRANT SELECT (id, headers, body, queue_name, created_at) ON messenger_messages TO {role}`, "", "",
+			`GRANT SELECT (id, headers, body, queue_name, created_at) ON messenger_messages TO {role}`, "",
 		},
 		"too few column privileges": {
 			`GRANT SELECT (headers) ON messenger_messages TO {role}`,
-			errclass.ReasonPermissionDenied, "GRANT SELECT",
+			"GRANT SELECT",
 		},
-		"no privileges": {``, errclass.ReasonPermissionDenied, "GRANT SELECT"},
+		"no privileges": {``, "GRANT SELECT"},
 		"inheritance parent": {
 			`GRANT SELECT ON messenger_messages TO {role};
-			CREATE TABLE more () INHERITS (messenger_messages)`, "", "",
+			CREATE TABLE more () INHERITS (messenger_messages)`, "",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -91,18 +87,14 @@ func TestScan_ReadsAndReportsPartlyVisibleTable(t *testing.T) {
 				_, err := Scan(t.Context(), []Target{target}, func(m Message) error { visited += len(m.IDs); return nil })
 				return err
 			})
-			if test.reason == "" {
+			if test.wantText == "" {
 				if err != nil || visited != 500 {
 					t.Fatalf("%d messages and %v, want all 500", visited, err)
 				}
 				return
 			}
-			var failure *Failure
-			if !errors.As(err, &failure) || failure.Reason != test.reason ||
-				!strings.Contains(failure.Message, test.wantText) || visited != visible[name] {
-				t.Errorf("got %d messages and %v, want %d and reason %s containing %q",
-					visited, err, visible[name], test.reason, test.wantText)
-			}
+			must.Fail(t, err, test.wantText)
+			must.Equal(t, visited, visible[name], "visited messages")
 		})
 	}
 }
@@ -122,13 +114,6 @@ func TestScan_ToleratesInvalidUTF8(t *testing.T) {
 			pgx.QueryExecModeExec, message[0], message[1])).Or(t)
 	}
 	target := doctrineTarget(t, url)
-	var seen queuestate.Observation
-	if err := retryTimeouts(func() (err error) {
-		seen, err = Probe(t.Context(), target)
-		return err
-	}); err != nil || seen.Pending != 5 {
-		t.Errorf("got %+v, %v; want 5 pending", seen, err)
-	}
 	messages := mustScan(t, target)
 	// The JSON decoder replaces invalid UTF-8, which yields an id that matches no record.
 	if want := []string{"serialized", "stamped", "\ufffd"}; !slices.Equal(messages.IDs, want) || messages.Unreadable != 2 {

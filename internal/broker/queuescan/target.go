@@ -3,7 +3,6 @@ package queuescan
 import (
 	"cmp"
 	"crypto/tls"
-	"fmt"
 	"net/url"
 	"regexp"
 	"slices"
@@ -17,17 +16,17 @@ import (
 	"github.com/messaginginbox/operator/internal/tlscert"
 )
 
-// DefaultTimeout limits one request to a broker.
-const DefaultTimeout = 3 * time.Second
+// redisTimeout limits a dial or a command.
+const redisTimeout = 3 * time.Second
 
 // Place locates a transport's messages on its broker. Empty fields are taken from the URL, then from
 // Symfony's defaults.
 type Place struct {
-	Queue string `json:"queue,omitempty"` // queue or Redis stream
+	Queue string `json:"queue,omitempty"` // Doctrine queue_name or Redis stream
 	Table string `json:"table,omitempty"` // Doctrine: "table" or "schema.table"
 }
 
-// Target is a transport to probe. It holds credentials but never prints them.
+// Target is a queue to scan. It holds credentials but never prints them.
 type Target struct {
 	// Transport is the transport's name.
 	Transport string
@@ -35,12 +34,10 @@ type Target struct {
 	Type redelivery.Type
 	// Place names the transport's queue, stream or table.
 	Place Place
-	// InboxSchema is the schema of the inbox table, if known. See HoldTable.
+	// InboxSchema is the schema of the inbox table, if known. See holdTable.
 	InboxSchema string
 	// LargestReply limits the size of a Redis reply, in bytes. If 0, the limit is 4 MiB.
 	LargestReply int64
-	// Timeout limits one probe. For a Doctrine transport, it starts after the login.
-	Timeout time.Duration
 	// Limits apply to the connections of a Doctrine transport.
 	Limits postgres.Limits
 	// Access is ignored for Doctrine transports, whose postgres.Config has the same settings.
@@ -49,10 +46,10 @@ type Target struct {
 	rawURL   string
 	dsn      *dsn.DSN
 	database *postgres.Config // set for Doctrine transports
-
+	timeout  time.Duration    // redisTimeout, except in tests
 }
 
-// Access holds the parts of a broker connection that do not come from its URL. All are optional.
+// Access holds the parts of a Redis connection that do not come from its URL. All are optional.
 type Access struct {
 	Dialer egress.Dialer
 	CA     *tlscert.CABundle
@@ -66,26 +63,26 @@ func (a Access) tlsConfig() *tls.Config {
 	return &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: a.CA.Pool(), GetClientCertificate: a.Client.TLS}
 }
 
-// NewTarget creates a Target from a transport's DSN. For Doctrine, use NewDoctrineTarget. Errors are of type *Failure.
+// NewTarget creates a Target from a transport's DSN. For Doctrine, use NewDoctrineTarget.
 func NewTarget(name string, transportType redelivery.Type, rawURL string, place Place) (Target, error) {
 	rawURL = strings.TrimSpace(rawURL)
 	target := Target{
 		Transport: name, Type: transportType, Place: place, rawURL: rawURL, dsn: dsn.Parse(rawURL),
-		Timeout: DefaultTimeout,
+		timeout: redisTimeout,
 	}
 	needsURL := transportType != redelivery.Doctrine // Doctrine's DSN is optional and has no credentials.
-	if needsURL && isAmbiguous(transportType, rawURL) {
-		return Target{}, failed(ReasonInvalidURL,
-			"the URL is ambiguous: in a user name, password or option write @ as %%40, / as %%2F, ? as %%3F, "+
+	if needsURL && isAmbiguous(rawURL) {
+		return Target{}, failed(
+			"the URL is ambiguous: in a user name, password or option write @ as %%40, / as %%2F, ? as %%3F, " +
 				"# as %%23 and , as %%2C")
 	}
 	fitsType := target.dsn.Type == transportType
 	if needsURL && !fitsType {
-		return Target{}, failed(ReasonInvalidURL,
+		return Target{}, failed(
 			"the URL is not valid for a transport of type %s: use the transport's DSN", transportType)
 	}
 	if needsURL && target.dsn.HasInvalidPort() {
-		return Target{}, failed(ReasonInvalidURL, "the URL's port is not a number: check that the URL is complete")
+		return Target{}, failed("the URL's port is not a number: check that the URL is complete")
 	}
 	return target, nil
 }
@@ -95,27 +92,11 @@ func (t Target) Broker() string {
 	if t.database != nil {
 		return t.database.String()
 	}
-	return t.dsn.Scheme + "://" + t.hosts()
+	return t.dsn.Scheme + "://" + cmp.Or(t.redisHost(), strings.Join(redisAddresses(t), ","))
 }
 
 // hostname returns the URL's host without its port.
 func (t Target) hostname() string { return (&url.URL{Host: t.dsn.Host}).Hostname() }
-
-func (t Target) hosts() string {
-	if t.Type == redelivery.Redis {
-		return cmp.Or(t.redisHost(), strings.Join(redisAddresses(t), ","))
-	}
-	return t.dsn.Host
-}
-
-// brokerKey identifies the broker. Targets with the same key are probed one at a time and share a
-// timeout count.
-func (t Target) brokerKey() string {
-	if t.database != nil {
-		return t.database.Fingerprint()
-	}
-	return fmt.Sprintf("%q %t", []string{t.Dialer.Scope(t.hosts()), t.Broker(), t.masterName()}, t.usesRedisTLS())
-}
 
 // String returns the transport name and broker address, without credentials.
 func (t Target) String() string { return t.Transport + " at " + t.Broker() }
@@ -143,24 +124,17 @@ func (t Target) subOptions(name string) map[string]string {
 var nextNode = regexp.MustCompile(`,\s*(?:redis|valkey)s?:`)
 
 // isAmbiguous reports whether part of an unescaped password could be parsed as a host, which would
-// then appear in messages. That is the case if an @ follows the end of the URL's authority, or if a
-// Redis option contains a comma.
-func isAmbiguous(transportType redelivery.Type, rawURL string) bool {
+// then appear in messages. That is the case if an @ follows the end of the URL's authority, or if an
+// option contains a comma.
+func isAmbiguous(rawURL string) bool {
 	_, rest, _ := strings.Cut(rawURL, ":")
-	isRedis := transportType == redelivery.Redis
-	nodes := []string{rest}
-	ends := "/?#"
-	if isRedis {
-		nodes = nextNode.Split(rest, -1)
-		ends += ","
-	}
-	return slices.ContainsFunc(nodes, func(node string) bool {
+	return slices.ContainsFunc(nextNode.Split(rest, -1), func(node string) bool {
 		node = strings.TrimPrefix(node, "//")
-		end := strings.IndexAny(node, ends)
+		end := strings.IndexAny(node, "/?#,")
 		if end >= 0 && strings.Contains(node[end:], "@") {
 			return true
 		}
 		_, query, _ := strings.Cut(node, "?")
-		return isRedis && strings.Contains(query, ",")
+		return strings.Contains(query, ",")
 	})
 }

@@ -94,6 +94,7 @@ func RedisCluster() map[string]Behavior {
 	}
 	return map[string]Behavior{
 		"too many nodes":    slots(15000, func(i int) string { return fmt.Sprintf("127.1.%d.%d", i>>8, i&255) }),
+		"node at 127.0.0.2": slots(1, func(int) string { return "127.0.0.2" }),
 		"invalid node host": slots(1, func(int) string { return "call " + Banner + "\nnow" }),
 	}
 }

@@ -12,7 +12,6 @@ import (
 // read, before the client library allocates memory for the lengths that they announce.
 type respConn struct {
 	net.Conn
-	slot   *egress.Slot
 	line   []byte
 	body   int64   // unread bytes of the current body
 	err    error   // first violation, returned by every later Read
@@ -25,7 +24,7 @@ func newRESPConn(connection net.Conn, limit int64) *respConn {
 	if limit == 0 {
 		limit = maxReplyBytes
 	}
-	return &respConn{Conn: connection, slot: largeReplies.NewSlot(), limit: limit}
+	return &respConn{Conn: connection, limit: limit}
 }
 
 // Read implements net.Conn. It returns no more data once a response violates a limit.
@@ -72,12 +71,6 @@ func (c *respConn) inspect(arrived []byte) (err error) {
 	return nil
 }
 
-// Close implements net.Conn.
-func (c *respConn) Close() error {
-	c.slot.Close()
-	return c.Conn.Close()
-}
-
 const (
 	// maxReplyBytes limits a Redis reply.
 	maxReplyBytes = 4 << 20
@@ -88,8 +81,6 @@ const (
 	// elementWeight is an upper estimate of the memory overhead per array element, in bytes.
 	elementWeight = 64
 )
-
-var largeReplies = egress.NewResponseLimiter(4)
 
 // checkPrefix validates a line that may still be incomplete.
 func (c *respConn) checkPrefix(line []byte) error {
@@ -102,7 +93,7 @@ func (c *respConn) checkPrefix(line []byte) error {
 	return nil
 }
 
-// parseLine reserves memory for the value that the line contains or announces. It returns the
+// parseLine adds the weight of the value that the line contains or announces. It returns the
 // length of the body that follows, including the line ending, or 0 if there is no body.
 func (c *respConn) parseLine(line []byte) (body int64, err error) {
 	kind := line[0]
@@ -136,10 +127,10 @@ func (c *respConn) add(weight int64) error {
 	if c.weight += weight; c.weight > c.limit {
 		return egress.TooLarge(c.limit)
 	}
-	return c.slot.Reserve(c.weight)
+	return nil
 }
 
-// endValue is called after each value. At the end of a reply it releases the reserved memory.
+// endValue is called after each value. At the end of a reply it resets the weight.
 func (c *respConn) endValue() {
 	for len(c.open) > 0 {
 		last := len(c.open) - 1
@@ -149,5 +140,4 @@ func (c *respConn) endValue() {
 		c.open = c.open[:last]
 	}
 	c.weight = 0
-	c.slot.Release()
 }

@@ -1,0 +1,204 @@
+package queuescan
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"regexp"
+	"strings"
+	"syscall"
+
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/redis/go-redis/v9"
+
+	"github.com/messaginginbox/operator/internal/display"
+	"github.com/messaginginbox/operator/internal/egress"
+	"github.com/messaginginbox/operator/internal/errclass"
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/tlscert"
+)
+
+// explainedError says why a queue could not be read, where, and what to do. It contains no credentials,
+// and does not quote the server.
+type explainedError struct{ message string }
+
+func (e *explainedError) Error() string { return e.message }
+
+func failed(format string, args ...any) error {
+	return &explainedError{message: fmt.Sprintf(format, args...)}
+}
+
+// explain converts an error from reading the target into one that is safe to show. The message is the
+// same in every run, so that a repeated failure does not change the status.
+func explain(target Target, err error) error {
+	var (
+		explained *explainedError
+		reply     redis.Error
+	)
+	switch {
+	case errors.As(err, &explained):
+		return explained
+	case target.database != nil:
+		return explainDoctrine(target, err)
+	case errors.As(err, &reply):
+		return explainRedis(target, reply.Error())
+	default:
+		return explainNetwork(target, err)
+	}
+}
+
+func explainNetwork(target Target, err error) error {
+	var (
+		node       *nodeError
+		operation  *net.OpError
+		resolution *net.DNSError
+		refused    *egress.RefusedError
+		response   *egress.ResponseError
+	)
+	advice := func(general string) string { return egress.Current().UnreachableAdvice(target.hostname(), general) }
+	where := target.Broker()
+	if errors.As(err, &node) {
+		err = node.cause
+		where += node.suffix
+	}
+	if problem := describeTLSError(err); problem != "" {
+		return failed("%s: %s", where, problem)
+	}
+	switch {
+	case errors.As(err, &refused):
+		return failed("%s: %s", where, refused)
+	case errors.As(err, &response):
+		return failed("%s: %s", where, response)
+	case errors.As(err, &resolution) && !resolution.IsTimeout:
+		return failed("%s: the host name cannot be resolved", where)
+	case timedOut(err):
+		if master := target.masterName(); master != "" {
+			where += ", or the master " + master + " behind it,"
+		}
+		return failed("%s did not answer within %s: %s", where, target.timeout, advice("check its address and load"))
+	case errors.As(err, &operation) && operation.Op == "dial":
+		return failed("%s: the connection was refused: %s", where, advice("check the host, port and any firewall"))
+	case errors.As(err, &operation), errors.Is(err, syscall.ECONNRESET), errors.Is(err, io.EOF),
+		errors.Is(err, io.ErrUnexpectedEOF):
+		return failed("%s: the connection was lost: check whether the port requires TLS or a client certificate",
+			where)
+	case errors.Is(err, context.Canceled):
+		return failed("%s: the scan was canceled", where)
+	default:
+		return invalidResponse(where)
+	}
+}
+
+// invalidResponse never quotes the response. That would expose the output of an arbitrary server to
+// everyone who can read the resource.
+func invalidResponse(where string) error {
+	return failed("%s: the response is invalid: check that the URL points to a transport of type redis", where)
+}
+
+func timedOut(err error) bool {
+	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded) {
+		return true
+	}
+	var network net.Error
+	return errors.As(err, &network) && network.Timeout()
+}
+
+// describeTLSError returns a message for a TLS error, or "" for any other error.
+func describeTLSError(err error) string {
+	problem, found := tlscert.DescribeError(err, "queue.")
+	var plain tls.RecordHeaderError
+	switch text := err.Error(); {
+	case found:
+		return problem
+	case errors.As(err, &plain):
+		return "the port does not use TLS: correct the port or the URL's scheme"
+	case strings.Contains(text, "tls: "):
+		detail := display.Printable(text[strings.LastIndex(text, "tls: "):])
+		return "the TLS handshake failed (" + detail + "): " +
+			"check the server's TLS versions, ciphers and client certificate settings"
+	}
+	return ""
+}
+
+// explainDoctrine converts a database error into a message that names the table where possible.
+func explainDoctrine(target Target, err error) error {
+	name, _ := target.doctrineTable()
+	table := name.Sanitize()
+	var response *pgconn.PgError
+	if errors.As(err, &response) && !postgres.HidesRows(err) {
+		switch response.Code {
+		case "42703": // undefined_column
+			return failed("%s lacks %s of a Symfony Doctrine transport table: add it, or correct queue.table",
+				table, missingColumn(response.Message))
+		case "42501": // insufficient_privilege
+			if len(name) == 2 && strings.Contains(response.Message, "for schema") {
+				return failed("the role may not read the messages: GRANT USAGE ON SCHEMA %s and GRANT SELECT ON %s to it",
+					name[:1].Sanitize(), table)
+			}
+			return failed("the role may not read the messages: GRANT SELECT ON %s to it", table)
+		case "57014": // query_canceled
+			return failed("reading %s took too long: check the table's size and the server's load", table)
+		}
+	}
+	failure := postgres.Classify(err)
+	_, inLogin := errors.AsType[*postgres.ConnectError](err)
+	switch {
+	case errors.Is(err, postgres.ErrNotFound):
+		return failed("%s has no table %s: run the application's migrations or messenger:setup-transports, or check queue.table",
+			target.Broker(), table)
+	case errors.Is(err, context.DeadlineExceeded) && !inLogin:
+		return failed("%s did not answer in time: check its load", target.Broker())
+	case failure.Reason == errclass.ReasonSchemaMismatch, failure.Reason == errclass.ReasonAmbiguousTable:
+		failure.Message += " (see queue.table)"
+	}
+	return failed("%s", failure.Message)
+}
+
+var quotedColumn = regexp.MustCompile(`"(id|body|headers|queue_name|created_at|available_at|delivered_at)"`)
+
+// missingColumn names the column in the server's undefined_column message, and repeats nothing else of it.
+func missingColumn(message string) string {
+	if match := quotedColumn.FindStringSubmatch(message); match != nil {
+		return "the column " + match[1]
+	}
+	return "a column"
+}
+
+// The commands and error codes that may appear in messages. Other server text is never displayed.
+var (
+	deniedCommand = regexp.MustCompile(
+		`'(xinfo|xinfo\|groups|xrange|zrevrange|cluster|cluster\|slots|command|select)' command`)
+	redisCode = regexp.MustCompile(`^(LOADING|BUSY|MASTERDOWN|MISCONF|OOM|READONLY|TRYAGAIN|DENIED)\b`)
+)
+
+// explainRedis converts the text of an error reply into a message.
+func explainRedis(target Target, reply string) error {
+	broker := target.Broker()
+	stream, delayed := target.streamKeys()
+	code, _, _ := strings.Cut(reply, " ")
+	switch command := deniedCommand.FindStringSubmatch(reply); {
+	case code == "WRONGTYPE":
+		return failed("%s has no stream %s: check queue.name, or run messenger:setup-transports",
+			broker, stream)
+	case code == "WRONGPASS", code == "NOAUTH", strings.HasPrefix(reply, "ERR AUTH"):
+		return failed("%s refused the user or the password: correct the DSN", broker)
+	case code == "NOPERM" && command != nil:
+		return failed("%s: a command is denied: grant it with ACL SETUSER (+%s)", broker, command[1])
+	case code == "NOPERM":
+		return failed("%s: a key is denied: grant it with ACL SETUSER (~%s ~%s)", broker, stream, delayed)
+	case code == "CLUSTERDOWN":
+		return failed("%s: some cluster slots have no node: check redis-cli cluster info", broker)
+	case strings.Contains(reply, "cluster support disabled"):
+		return failed("%s is not a cluster: use a single host in the DSN", broker)
+	case code == "MOVED":
+		return failed("%s is a cluster node: list several hosts in the DSN, as in redis://a:6379,redis://b:6379/stream",
+			broker)
+	default:
+		return failed("%s returned %s: see its log", broker, cmp.Or(redisCode.FindString(reply), "an error"))
+	}
+}
