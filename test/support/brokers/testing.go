@@ -4,16 +4,12 @@ package brokers
 
 import (
 	"context"
-	"io"
-	"net/http"
-	"strings"
 	"testing"
 
 	"github.com/redis/go-redis/v9"
 
 	"github.com/messaginginbox/operator/test/support/certificates"
 	"github.com/messaginginbox/operator/test/support/must"
-	"github.com/messaginginbox/operator/test/support/wait"
 )
 
 const host = "127.0.0.1"
@@ -56,25 +52,4 @@ func Dial(t testing.TB, url string) *redis.Client {
 	client := redis.NewClient(must.Get(redis.ParseURL(url)).Or(t))
 	t.Cleanup(func() { _ = client.Close() }) // the test may have closed it
 	return client
-}
-
-// Manage sends a PUT with a JSON body to /api/<path> of the management API. It retries connection
-// errors and server errors.
-func (s *RabbitMQ) Manage(t testing.TB, path, body string) {
-	t.Helper()
-	wait.Until(t, "RabbitMQ accepts the request", func() bool {
-		request := must.Get(http.NewRequestWithContext(t.Context(), http.MethodPut, s.ManagementURL()+"/api/"+path,
-			strings.NewReader(body))).Or(t)
-		request.Header.Set("Content-Type", "application/json")
-		response, err := http.DefaultClient.Do(request)
-		if err != nil {
-			return false
-		}
-		defer func() { _ = response.Body.Close() }()
-		text, _ := io.ReadAll(response.Body)
-		if response.StatusCode >= http.StatusMultipleChoices && response.StatusCode < http.StatusInternalServerError {
-			t.Fatalf("PUT %s: %s %s", path, response.Status, text)
-		}
-		return response.StatusCode < http.StatusMultipleChoices
-	})
 }
