@@ -119,22 +119,6 @@ func (d *DSN) Auth() (user, password string) {
 	}
 }
 
-// Queues returns the queue names of an AMQP DSN. By default, Symfony names the queue after the
-// exchange in the path, even if an option selects another exchange.
-func (d *DSN) Queues() []string {
-	var names []string
-	for _, option := range d.Query {
-		if option.Name == "queues" && len(option.Sub) > 0 && !slices.Contains(names, option.Sub[0]) {
-			names = append(names, option.Sub[0])
-		}
-	}
-	if len(names) == 0 {
-		_, exchange := d.AMQPPath()
-		return []string{exchange}
-	}
-	return names
-}
-
 // VirtualHost returns the virtual host of an AMQP DSN. The query overrides the path.
 func (d *DSN) VirtualHost() string {
 	virtualHost, found := d.lookup("vhost")
