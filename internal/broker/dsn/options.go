@@ -119,15 +119,6 @@ func (d *DSN) Auth() (user, password string) {
 	}
 }
 
-// VirtualHost returns the virtual host of an AMQP DSN. The query overrides the path.
-func (d *DSN) VirtualHost() string {
-	virtualHost, found := d.lookup("vhost")
-	if !found {
-		virtualHost, _ = d.AMQPPath()
-	}
-	return virtualHost
-}
-
 // AMQPPath parses the path as /vhost/exchange and applies Symfony's defaults.
 func (d *DSN) AMQPPath() (virtualHost, exchange string) {
 	virtualHost, rest, _ := strings.Cut(strings.Trim(d.Path, "/"), "/")

@@ -82,8 +82,7 @@ func isPlainSync(config *messenger.Configuration, t *messenger.Transport) bool {
 	if t.Type != redelivery.Sync || t.HasInbox {
 		return false
 	}
-	isOutbox := slices.ContainsFunc(config.Transports, func(other *messenger.Transport) bool { return other.Outbox.Text() == t.Name })
-	receivesFromQueue := isOutbox || config.IsFailureTransport(t)
+	receivesFromQueue := config.IsOutbox(t) || config.IsFailureTransport(t)
 	sendsToQueue := t.Outbox.IsSet() || t.FailureTransport.IsSet()
 	return !receivesFromQueue && !sendsToQueue
 }
@@ -150,7 +149,7 @@ func looserLimit(configured, declared string) bool {
 
 func present(_, declared string) bool { return declared != "" }
 
-// equalIfSet accepts a manifest that omits the value, because the operator can take it from the DSN
+// equalIfSet accepts a manifest that omits the value, because a scan can take it from the DSN
 // in a Secret. Equal values are accepted before a matcher is called.
 func equalIfSet(_, declared string) bool { return declared == "" }
 

@@ -60,7 +60,7 @@ type section struct {
 	todos  []string
 	// required is the path of a field without which the manifest must not be applied, if any.
 	required string
-	// url describes the URL with which a transport is observed. It is empty if none is needed.
+	// url describes the URL of a transport's queue. It is empty if none is needed.
 	url string
 }
 

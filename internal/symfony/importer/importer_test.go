@@ -49,19 +49,55 @@ func TestImport_ConvertsOptions(t *testing.T) {
 	}
 }
 
-func TestImport_ObservesAMQPTransportOnlyIfItHasQueue(t *testing.T) {
-	for transport, observed := range map[string]bool{
-		"dsn: 'amqp://h', options: {queues: false}":                    false,
-		"dsn: 'amqp://h', options: {queues: []}":                       false,
-		"dsn: 'amqp://h', options: {queues: {}}":                       false,
-		"dsn: 'amqp://h?queues=false', options: {queues: {q: ~}}":      false,
-		"dsn: 'amqp://h', options: {queues: true}":                     true,
-		"dsn: 'amqp://h', options: {queues: ~}":                        true,
-		"dsn: 'amqp://h?queues[q][flags]=2', options: {queues: false}": true,
+// The operator reads no setting from a DSN, so a setting that the manifest lacks shortens the window.
+func TestImport_CopiesWindowSettingsOfDSN(t *testing.T) {
+	for _, test := range []struct{ dsn, query, field, want string }{
+		{"doctrine://default", "redeliver_timeout=7200", "redeliverTimeout", "2h"},
+		{"doctrine://default", "check_delayed_interval=300000", "checkDelayedInterval", "5m"},
+		{"redis://h/a", "redeliver_timeout=7200", "redeliverTimeout", "2h"},
+		{"redis://h/a", "claim_interval=300000", "claimInterval", "5m"},
+		{"amqp://h", "heartbeat=30", "heartbeat", "30s"},
+		{"amqp://h", "queues[q][arguments][x-consumer-timeout]=21600000", "consumerTimeout", "6h"},
 	} {
-		result, _ := render(t, load(t, "a: {"+transport+"}"), Options{})
-		must.Equal(t, result.Spec.Transports[0].Queue != nil, observed, transport)
+		config := load(t, "a: {inbox: true, dsn: '"+test.dsn+"?"+test.query+"'}")
+		result, text := render(t, config, Options{})
+		must.Contain(t, text, test.field+": "+test.want+"\n")
+		must.EqualList(t, must.Get(Compare(config, &v1alpha1.MessagingInbox{Spec: *result.Spec})).Or(t), nil, test.query)
+
+		shorter := strings.Replace(text, test.field+": "+test.want, test.field+": 1s", 1)
+		stale := must.Get(manifest.Parse("m", []byte(shorter))).Or(t)[0]
+		want := Difference{Transport: "a", Field: "redelivery." + test.field, Configured: test.want, Declared: "1s"}
+		must.EqualList(t, must.Get(Compare(config, stale)).Or(t), []Difference{want})
 	}
+}
+
+func TestImport_AsksForUnknownConsumerTimeout(t *testing.T) {
+	config := load(t, "a: {dsn: 'amqp://h', inbox: true, options: {queues: {q: {arguments: '%env(json:A)%'}}}}")
+	result, _ := render(t, config, Options{})
+	must.Contain(t, result.Messages(), "redelivery.consumerTimeout")
+}
+
+func TestImport_WritesQueueForDoctrineAndScannedRedisQueues(t *testing.T) {
+	config := load(t, `async: {dsn: 'amqp://h/%2f/async', inbox: true, outbox: out, failure_transport: failed},
+		mail: {dsn: 'doctrine://default?queue_name=mails', failure_transport: dead}, dead: 'amqp://h/%2f/dead',
+		out: 'redis://h/waiting', failed: 'redis://h/failures', events: 'redis://other/%env(STREAM)%',
+		cache: {dsn: 'redis://h/cache', options: {dbindex: 2}}`)
+	result, _ := render(t, config, Options{Namespace: "shop"})
+	var queues []string
+	for _, transport := range result.Spec.Transports {
+		if transport.Queue != nil {
+			queues = append(queues, string(transport.Name)+"="+transport.Queue.Name)
+		}
+	}
+	must.EqualList(t, queues, []string{"mail=mails", "out=waiting", "failed=failures"})
+	must.Equal(t, strings.Count(result.Messages(), "kubectl create secret"), 2, result.Messages())
+	must.Equal(t, strings.Contains(result.Messages(), "cache"), false, result.Messages())
+}
+
+// withFailureQueue returns a configuration whose second transport is a failure transport with this DSN.
+func withFailureQueue(t *testing.T, dsn string) *messenger.Configuration {
+	t.Helper()
+	return load(t, "a: {dsn: 'amqp://h', inbox: true, failure_transport: f}, f: '"+dsn+"'")
 }
 
 func TestImport_IsIndependentOfRedisPassword(t *testing.T) {
@@ -70,7 +106,7 @@ func TestImport_IsIndependentOfRedisPassword(t *testing.T) {
 		"redis:PASSWORD@?host[h:26379]&sentinel=m&stream=s", "redis://h/s?auth[]=app&auth[]=PASSWORD",
 	} {
 		output := func(password string) string {
-			result, text := render(t, load(t, "a: '"+strings.ReplaceAll(form, "PASSWORD", password)+"'"), Options{})
+			result, text := render(t, withFailureQueue(t, strings.ReplaceAll(form, "PASSWORD", password)), Options{})
 			return text + result.Messages()
 		}
 		for _, password := range []string{"a/b/c/d", "1/b/c/d", "a?b", "a#b"} {
@@ -79,9 +115,18 @@ func TestImport_IsIndependentOfRedisPassword(t *testing.T) {
 	}
 }
 
-func TestImport_TakesNoQueueNameFromAuthOption(t *testing.T) {
-	result, _ := render(t, load(t, "a: 'redis://h:6379/orders?auth=a@b/c'"), Options{})
-	must.Equal(t, result.Spec.Transports[0].Queue.Name, "orders")
+func TestImport_TakesStreamFromEachFormOfRedisDSN(t *testing.T) {
+	for dsn, want := range map[string]string{
+		"redis://h/":                                                   "messages",
+		"redis://h:6379/orders?auth=a@b/c":                             "orders",
+		"rediss://user:password@h:6380/tls/app/worker":                 "tls",
+		"redis:///run/redis.sock?stream=socket":                        "socket",
+		"redis://a:6379/cluster,redis://b:6379/cluster,c:6379/cluster": "cluster",
+		"redis:?host[a:26379]&sentinel_master=main&stream=sentinel":    "sentinel",
+	} {
+		result, _ := render(t, withFailureQueue(t, dsn), Options{})
+		must.Equal(t, result.Spec.Transports[1].Queue.Name, want, dsn)
+	}
 }
 
 func TestImport_AssertsAbsenceOnlyIfComplete(t *testing.T) {
@@ -237,28 +282,31 @@ func TestImport_PrunesAtLongestRetention(t *testing.T) {
 }
 
 func TestImport_RequiresReplayWindow(t *testing.T) {
-	_, text := render(t, load(t, "a: {dsn: 'redis://h', inbox: true, options: {delete_after_ack: false}}"), Options{})
-	must.Get(manifest.Parse("m", []byte(text))).Fails(t, "replayWindow")
-	must.Get(manifest.Parse("m", []byte(strings.Replace(text, "replayWindow: TODO", "replayWindow: 0s", 1)))).Or(t)
+	for _, transport := range []string{
+		"dsn: 'redis://h', options: {delete_after_ack: false}",
+		"dsn: 'redis://h?delete_after_reject=0'",
+		"dsn: 'amqp://h?queues[q][arguments][x-dead-letter-exchange]=dead'",
+	} {
+		_, text := render(t, load(t, "a: {inbox: true, "+transport+"}"), Options{})
+		must.Get(manifest.Parse("m", []byte(text))).Fails(t, "replayWindow")
+		must.Get(manifest.Parse("m", []byte(strings.Replace(text, "replayWindow: TODO", "replayWindow: 0s", 1)))).Or(t)
+	}
 }
 
 func TestImport_SharesSecretsPerBroker(t *testing.T) {
-	config := load(t, `a: 'amqp://u:S3cr3t@h/%2f/a', b: 'amqp://h:5672/%2f/b', c: 'amqp://other/%2f/c', d: 'redis://h/d',
-		e: 'redis://h/e/group', f: 'redis://h/f?dbindex=1', g: {dsn: 'doctrine://ledger', outbox: 'redis://S3cr3t@h/o'}`)
+	config := load(t, `a: {dsn: 'amqp://u:S3cr3t@h/%2f/a', outbox: 'redis://S3cr3t@h/a'},
+		b: {dsn: 'amqp://h/%2f/b', outbox: 'redis://h:6379/b/group'}, c: {dsn: 'amqp://h/%2f/c', outbox: 'redis://other/c'},
+		d: {dsn: 'doctrine://ledger', outbox: 'redis://h/d?dbindex=1'}`)
 	result, text := render(t, config, Options{Name: "s", Namespace: "shop"})
 	var names []string
 	for _, transport := range result.Spec.Transports {
-		names = append(names, transport.Queue.SecretRef.Name)
+		if transport.Queue != nil {
+			names = append(names, transport.Queue.SecretRef.Name)
+		}
 	}
-	must.Equal(t, strings.Join(names, " "), "s-amqp s-amqp s-amqp-2 s-redis s-redis s-redis-2 s-database-2 s-redis")
-	must.Equal(t, strings.Count(result.Messages(), "kubectl create secret"), 6)
+	must.Equal(t, strings.Join(names, " "), "s-redis s-redis s-redis-2 s-database-2 s-redis-3")
+	must.Equal(t, strings.Count(result.Messages(), "kubectl create secret"), 5)
 	must.Equal(t, strings.Contains(text+result.Messages(), "S3cr3t"), false, "the password is printed")
-}
-
-func TestImport_SaysThatProbesOfRabbitMQWorkQueuesAreOptional(t *testing.T) {
-	result, _ := render(t, load(t, `async: {dsn: 'amqp://h/%2f/async', inbox: true, failure_transport: failed},
-		mail: 'amqp://h/%2f/mail', failed: 'amqp://h/%2f/failed', events: 'redis://h/events'`), Options{})
-	must.Contain(t, result.Messages(), `remove observe from "async", "mail". A backlog`)
 }
 
 func TestImport_MentionsKubectlOnlyWithSecretOrNamespace(t *testing.T) {
@@ -273,9 +321,8 @@ func TestImport_MentionsKubectlOnlyWithSecretOrNamespace(t *testing.T) {
 	result, _ := render(t, config, Options{})
 	must.Contain(t, result.Messages(), `--secret.
   INBOX_QUEUE_FAILED_MAIL_URL='<the DSN of failed-mail>'
-  INBOX_QUEUE_EVENTS_URL='<the DSN of events>'
 `)
-	for _, unwanted := range []string{"kubectl", "Secret", "S3cr3t"} {
+	for _, unwanted := range []string{"kubectl", "Secret", "S3cr3t", "EVENTS"} {
 		must.Equal(t, strings.Contains(result.Messages(), unwanted), false, unwanted)
 	}
 }
@@ -326,7 +373,8 @@ func TestImport_RejectsUnknownAndInvalidValues(t *testing.T) {
 		"a: '%acme.dsn%', b: '%S3cr3t%'":                                    "debug:config",
 		"a: {dsn: 'amqp://h', inbox: {retention: !php/const A }}":           "retention is unknown",
 		"a: {dsn: 'doctrine://default', options: {table_name: '%env(T)%'}}": "--set-env T=VALUE",
-		"a: 'redis://h/%env(STREAM)%'":                                      "--set-env STREAM=VALUE",
+		"a: {dsn: 'amqp://h', outbox: 'redis://h/%env(STREAM)%'}":           "--set-env STREAM=VALUE",
+		"a: 'redis://h/a?claim_interval=%env(C)%'":                          "--set-env C=VALUE",
 		"a: 'sync://?failure_transport=%env(F)%'":                           "--set-env F=VALUE",
 		"a: 'doctrine://default?redeliver_timeout=S3cr3t'":                  "is not a number",
 		"a: {dsn: 'amqp://h', retry_strategy: {max_retries: -1}}":           "is not a number",
@@ -363,7 +411,13 @@ func TestCompare_ReportsUnsafeDifferences(t *testing.T) {
 		{"dsn: 'doctrine://default?table_name=T'", "type: doctrine, queue: {table: app.t}", ""},
 		{"dsn: 'doctrine://other'", "type: doctrine", "a/queue.secretRef.name"},
 		{"dsn: 'doctrine://other'", "type: doctrine, scan: false", ""},
-		{"dsn: 'redis://h/new'", "type: redis, queue: {secretRef: {name: r}, queue: old}", "a/queue.name"},
+		{
+			doctrine + ", outbox: 'redis://h/new'",
+			"type: doctrine, outbox: a.outbox}, {name: a.outbox, type: redis, inbox: false, " +
+				"queue: {secretRef: {name: r}, name: old}",
+			"a.outbox/queue.name",
+		},
+		{"dsn: 'redis://h?redeliver_timeout=7200'", "type: redis", "a/redelivery.redeliverTimeout"},
 	} {
 		resources := must.Get(manifest.Parse("m", []byte(`apiVersion: messaginginbox.dev/v1alpha1
 kind: MessagingInbox

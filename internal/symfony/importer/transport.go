@@ -32,6 +32,7 @@ func (r *Result) importTransport(t *messenger.Transport) *section {
 	for _, setting := range t.Type.Settings() {
 		r.importSetting(s, t, setting)
 	}
+	r.importConsumerTimeout(s, t)
 	if t.Type == redelivery.Sync {
 		r.requireBool(t.Option("retry"))
 		r.requireBool(t.Option("failure_transport"))
@@ -105,6 +106,26 @@ func (r *Result) importSetting(s *section, t *messenger.Transport, setting *rede
 	s.set("redelivery."+setting.Field, value, setting.Default, match)
 }
 
+// importConsumerTimeout copies the longest x-consumer-timeout of an AMQP transport's queues, if it
+// exceeds RabbitMQ's default.
+func (r *Result) importConsumerTimeout(s *section, t *messenger.Transport) {
+	setting := redelivery.ConsumerTimeout
+	arguments := t.QueueArguments("x-consumer-timeout")
+	if slices.ContainsFunc(arguments, messenger.Value.IsUnknown) {
+		s.todos = append(s.todos,
+			"A queue argument is unknown. If it sets x-consumer-timeout, copy it to redelivery.consumerTimeout.")
+	}
+	var longest time.Duration
+	for _, argument := range arguments {
+		if !argument.IsUnknown() {
+			longest = max(longest, r.duration(argument, time.Millisecond, 0))
+		}
+	}
+	if longest > setting.Default {
+		s.set("redelivery."+setting.Field, longest, setting.Default, atLeast)
+	}
+}
+
 // retryLimit is the largest maxRetries that the CRD accepts.
 const retryLimit = 1_000_000
 
@@ -144,46 +165,49 @@ func intOrString(number float64) any {
 	return strconv.FormatFloat(number, 'f', -1, 64)
 }
 
-// importQueue tells the operator where the queue is. A scan of the wrong table or stream would
+// importQueue says where a scan finds the transport's messages. A scan of the wrong table or stream would
 // find no waiting message, and so permit deleting records that are still needed.
 func (r *Result) importQueue(s *section, t *messenger.Transport) {
-	queues := t.Queues()
-	isDoctrine := t.Type == redelivery.Doctrine
-	isOutsidePostgreSQL := isDoctrine && r.config.Doctrine.OtherDatabase(t.Connection()) != ""
+	isWorkQueue := !r.config.IsFailureTransport(t) && !r.config.IsOutbox(t)
 	switch {
-	case r.Unsupported != nil || isOutsidePostgreSQL:
-		s.set("scan", !isDoctrine, true, equal)
-		return
-	case len(queues) == 0 || !isDoctrine && t.Type != redelivery.Redis: // no scan
-		return
-	case !isDoctrine && !r.config.IsFailureTransport(t) &&
-		!slices.ContainsFunc(r.config.Transports, func(o *messenger.Transport) bool { return o.Outbox.Text() == t.Name }): // a Redis work queue
-		return
-	case len(queues) > 1:
-		r.note("Transport %q is not observed, because it consumes more than one queue.", t.Name)
-		return
-	case t.Type == redelivery.Redis && t.BrokerInOptions():
-		r.note("Transport %q is not observed, because its options select the server. Move them into the DSN.", t.Name)
-		return
-	case !isDoctrine:
-		s.url = "the DSN of " + t.Name
-		s.set("queue.secretRef.name", r.secretFor(string(t.Type), t.BrokerID(), s.url), "", nil)
-	case t.Connection() != r.inbox.Connection:
-		s.url = "the URL of the Doctrine connection of " + t.Name
-		s.set("queue.secretRef.name", r.secretFor("database", t.Connection(), s.url), "", present)
-	}
-	queue := queues[0]
-	s.set("queue.name", r.name(queue.Name), "", equalIfSet)
-	if queue.Table.IsSet() {
-		table := strings.ToLower(queue.Table.Text())
-		if !tableName.MatchString(table) {
-			r.reject(queue.Table, notTableName)
-		}
-		s.set("queue.table", table, messenger.DefaultQueueTable, sameTable)
+	case t.Type == redelivery.Doctrine:
+		r.importDoctrineQueue(s, t)
+	case t.Type == redelivery.Redis && !isWorkQueue && r.Unsupported == nil:
+		r.importRedisQueue(s, t)
 	}
 }
 
-func (r *Result) name(value messenger.Value) string {
+func (r *Result) importDoctrineQueue(s *section, t *messenger.Transport) {
+	isOutsidePostgreSQL := r.config.Doctrine.OtherDatabase(t.Connection()) != ""
+	if r.Unsupported != nil || isOutsidePostgreSQL {
+		s.set("scan", false, true, equal)
+		return
+	}
+	if t.Connection() != r.inbox.Connection {
+		s.url = "the URL of the Doctrine connection of " + t.Name
+		s.set("queue.secretRef.name", r.secretFor("database", t.Connection(), s.url), "", present)
+	}
+	s.set("queue.name", r.queueName(t), "", equalIfSet)
+	table := strings.ToLower(t.QueueTable().Text())
+	if !tableName.MatchString(table) {
+		r.reject(t.QueueTable(), notTableName)
+	}
+	s.set("queue.table", table, messenger.DefaultQueueTable, sameTable)
+}
+
+func (r *Result) importRedisQueue(s *section, t *messenger.Transport) {
+	if t.BrokerInOptions() {
+		r.note("Transport %q cannot be scanned, because its options select the server. Move them into the DSN.", t.Name)
+		return
+	}
+	s.url = "the DSN of " + t.Name
+	s.set("queue.secretRef.name", r.secretFor("redis", t.BrokerID(), s.url), "", nil)
+	// Always write the name. Transports on one server share a Secret, whose DSN may name another stream.
+	s.set("queue.name", r.queueName(t), "", equalIfSet)
+}
+
+func (r *Result) queueName(t *messenger.Transport) string {
+	value := t.QueueName()
 	text := value.Text()
 	if text == "" || strings.Contains(text, "@") || messenger.MaskValue(text) != text {
 		r.reject(value, "has no usable queue name. Check that its credentials are URL-encoded.")
@@ -223,8 +247,8 @@ func (r *Result) addTodos() {
 		if renewed := isScanned && r.config.IsFailureTransport(t); !renewed && t.Type != redelivery.Custom {
 			r.noteRetries(s, t)
 		}
-		// Make replayWindow mandatory. If the option that keeps handled messages is not in the DSN, the
-		// operator may not detect it, and would compute too short a window.
+		// Make replayWindow mandatory. The operator cannot see that a broker keeps handled messages, and
+		// would assume that they are never replayed.
 		if t.KeepsHandled().IsSet() {
 			s.required = redelivery.ReplayWindowField
 			s.todos = append(s.todos, "The broker keeps handled messages. Set redelivery.replayWindow to how late you replay them, or 0s.")

@@ -98,6 +98,11 @@ func (c *Configuration) IsFailureTransport(t *Transport) bool {
 	return slices.ContainsFunc(c.Transports, func(other *Transport) bool { return other.FailureTransport.text == t.Name })
 }
 
+// IsOutbox reports whether t is the outbox of any transport.
+func (c *Configuration) IsOutbox(t *Transport) bool {
+	return slices.ContainsFunc(c.Transports, func(other *Transport) bool { return other.Outbox.text == t.Name })
+}
+
 // RejectsRedelivered reports whether any bus rejects the messages that RabbitMQ redelivers.
 func (c *Configuration) RejectsRedelivered() bool {
 	return !c.Get("reject_redelivered_messages").IsFalse() ||

@@ -11,31 +11,49 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// Queue locates a queue on its broker. Only Doctrine sets Table, and only Redis sets Group.
-type Queue struct{ Name, Table, Group Value }
-
-// Queues returns the queues that the transport consumes. It returns nil if the transport only
-// publishes, or if the queues are unknown for its type.
-func (t *Transport) Queues() []Queue {
+// QueueName returns the queue, stream or tube that the transport consumes. The result is null for AMQP,
+// which can have several queues, and for types whose option is unknown.
+func (t *Transport) QueueName() Value {
 	switch t.Type {
 	case redelivery.Doctrine:
-		return []Queue{{Name: t.optionOr("queue_name", "default"), Table: t.optionOr("table_name", DefaultQueueTable)}}
+		return t.optionOr("queue_name", "default")
 	case redelivery.Redis:
-		return []Queue{{Name: t.optionOr("stream", "messages"), Group: t.optionOr("group", "symfony")}}
+		return t.optionOr("stream", "messages")
 	case redelivery.SQS:
-		return []Queue{{Name: t.optionOr("queue_name", "messages")}}
+		return t.optionOr("queue_name", "messages")
 	case redelivery.Beanstalkd:
-		return []Queue{{Name: t.optionOr("tube_name", "default")}}
+		return t.optionOr("tube_name", "default")
+	default:
+		return Value{}
+	}
+}
+
+// QueueTable returns the table of a Doctrine transport.
+func (t *Transport) QueueTable() Value { return t.optionOr("table_name", DefaultQueueTable) }
+
+// queueKey identifies a queue on its broker. Only Doctrine sets table, and only Redis sets group.
+type queueKey struct{ name, table, group string }
+
+// queueKeys returns the queues that the transport consumes, or nil if they are unknown for its type.
+func (t *Transport) queueKeys() []queueKey {
+	name := t.QueueName().text
+	switch t.Type {
+	case redelivery.Doctrine:
+		return []queueKey{{name: name, table: t.QueueTable().text}}
+	case redelivery.Redis:
+		return []queueKey{{name: name, group: t.optionOr("group", "symfony").text}}
+	case redelivery.SQS, redelivery.Beanstalkd:
+		return []queueKey{{name: name}}
 	case redelivery.AMQP:
-		var queues []Queue
+		var keys []queueKey
 		seen := map[string]bool{}
 		for _, queue := range t.amqpQueues() {
 			if !seen[queue.name] {
 				seen[queue.name] = true
-				queues = append(queues, Queue{Name: queue.withText(queue.name)})
+				keys = append(keys, queueKey{name: queue.name})
 			}
 		}
-		return queues
+		return keys
 	default:
 		return nil
 	}
@@ -66,6 +84,20 @@ func (t *Transport) amqpQueues() []Value {
 	return queues
 }
 
+// QueueArguments returns the values that the queues of an AMQP transport give, or may give, an argument.
+func (t *Transport) QueueArguments(name string) []Value {
+	if t.Type != redelivery.AMQP {
+		return nil
+	}
+	var values []Value
+	for _, queue := range t.amqpQueues() {
+		if value := queue.Get("arguments", name); value.IsSet() {
+			values = append(values, value)
+		}
+	}
+	return values
+}
+
 // onlyPublishes reports whether an AMQP transport has no queue, because queues is false or empty.
 func (t *Transport) onlyPublishes() bool {
 	queues := t.Option("queues")
@@ -92,7 +124,8 @@ func (t *Transport) BrokerID() string {
 	address := defaultPort.ReplaceAllString(t.parsed.Scheme+"://"+t.parsed.Host, "$1$2$3")
 	switch {
 	case t.Type == redelivery.AMQP:
-		address += "/" + t.optionOr("vhost", t.parsed.VirtualHost()).text
+		virtualHost, _ := t.parsed.AMQPPath()
+		address += "/" + t.optionOr("vhost", virtualHost).text
 	case t.Type == redelivery.SQS:
 		address += path.Dir(cmp.Or(t.parsed.Path, "/")) // the account
 	case t.Type == redelivery.Redis && t.parsed.Host == "":
@@ -111,8 +144,8 @@ func (t *Transport) QueueIDs() []string {
 	}
 	var ids []string
 	broker := t.BrokerID()
-	for _, queue := range t.Queues() {
-		ids = append(ids, fmt.Sprintf("%q", []string{broker, queue.Name.text, queue.Table.text, queue.Group.text}))
+	for _, queue := range t.queueKeys() {
+		ids = append(ids, fmt.Sprintf("%q", []string{broker, queue.name, queue.table, queue.group}))
 	}
 	if len(ids) == 0 || !t.DSNKnown() { // any option may name the queue
 		return []string{t.DSN.text + fingerprint(t.options)}

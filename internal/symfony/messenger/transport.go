@@ -190,10 +190,8 @@ func (t *Transport) UsesClaimCheck() bool {
 // KeepsHandled returns an option that makes, or may make, the broker keep handled messages. The
 // result is null if there is no such option.
 func (t *Transport) KeepsHandled() Value {
-	for _, queue := range t.amqpQueues() {
-		if exchange := queue.Get("arguments", "x-dead-letter-exchange"); exchange.IsSet() {
-			return exchange
-		}
+	if exchanges := t.QueueArguments("x-dead-letter-exchange"); len(exchanges) > 0 {
+		return exchanges[0]
 	}
 	for _, name := range []string{"delete_after_ack", "delete_after_reject"} {
 		if option := t.Option(name); t.Type == redelivery.Redis && option.IsSet() && !option.IsTrue() {

@@ -89,6 +89,20 @@ func TestTransport_QueueIDs(t *testing.T) {
 	}
 }
 
+func TestTransport_HasNoQueueIDIfItOnlyPublishes(t *testing.T) {
+	for content, want := range map[string]int{
+		"dsn: 'amqp://h', options: {queues: false}":                    0,
+		"dsn: 'amqp://h', options: {queues: []}":                       0,
+		"dsn: 'amqp://h', options: {queues: {}}":                       0,
+		"dsn: 'amqp://h?queues=false', options: {queues: {q: ~}}":      0,
+		"dsn: 'amqp://h', options: {queues: true}":                     1,
+		"dsn: 'amqp://h', options: {queues: ~}":                        1,
+		"dsn: 'amqp://h?queues[q][flags]=2', options: {queues: false}": 1,
+	} {
+		must.Equal(t, len(transport(t, "{"+content+"}").QueueIDs()), want, content)
+	}
+}
+
 func TestTransport_KeepsHandled(t *testing.T) {
 	for content, want := range map[string]bool{
 		"'amqp://h?queues[q][arguments][x-max-priority]=5'":                                    false,
