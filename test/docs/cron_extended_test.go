@@ -106,7 +106,6 @@ func TestCronGuide_RenewsForRedis(t *testing.T) {
 	client := brokers.Dial(t, server.URL())
 	must.Succeed(t, client.Do(t.Context(), "XADD", "failed", "*", "message", entry).Err())
 	must.Succeed(t, client.Do(t.Context(), "XGROUP", "CREATE", "failed", "symfony", "0").Err())
-	must.Succeed(t, client.Do(t.Context(), "XGROUP", "CREATE", "messages", "symfony", "0", "MKSTREAM").Err())
 	r := newCronReader(t, "localhost:6379", server.Address())
 	pgtest.ExecuteAt(t, r.database, symfony.InboxTable, symfony.InboxIndex, recordOfFailedMessage)
 
@@ -129,7 +128,7 @@ func TestCronGuide_RenewsForRedis(t *testing.T) {
 	}
 	must.Equal(t, r.heartbeats.Load(), 2, "heartbeats")
 
-	r.terminal.run(t, command{text: "sed -i 's/queue: failed/queue: messages/' inbox.yaml"})
+	r.terminal.run(t, command{text: "sed -i 's/^        name: failed/        name: messages/' inbox.yaml"})
 	r.terminal.run(t, command{"inbox lint -f inbox.yaml", "...\n... failed/queue.name is failed in the configuration...\n...\ninbox: lint failed"})
 }
 
@@ -147,19 +146,18 @@ func TestCronGuide_RenewsForAnotherDatabase(t *testing.T) {
 	r.requireRenewedRecord(t)
 }
 
-func TestCronGuide_WarnsOfUnreachableRabbitMQ(t *testing.T) {
+func TestCronGuide_NeedsNoURLForRabbitMQ(t *testing.T) {
 	t.Parallel()
-	r := newCronReader(t, "localhost:15672", "127.0.0.1:1")
+	r := newCronReader(t)
 	pgtest.ExecuteAt(t, r.database, symfony.InboxTable, symfony.InboxIndex)
 	r.save(t, `# inbox.yaml
 {apiVersion: messaginginbox.dev/v1alpha1, kind: MessagingInbox, metadata: {name: orders},
   spec: {retention: {applicationPeriod: 7d},
-    discardsFailedMessages: true, transports: [{name: async, type: amqp, queue: {name: messages}}]}}`)
+    discardsFailedMessages: true, transports: [{name: async, type: amqp}]}}`)
 
 	r.onPrepareGuide().follow(t, "1. Install the CLI")
-	r.followQueuesGuide(t, "RabbitMQ from cron")
-	r.follow(t, "3. Schedule and monitor it")
-	must.Contain(t, r.runFromCron(t, r.crontab[0], 0), "Warning: Cannot probe transport async", "127.0.0.1:1")
+	r.follow(t, "1. Set the database URL", "3. Schedule and monitor it")
+	must.Equal(t, r.runFromCron(t, r.crontab[0], 0), "", "output of a healthy run")
 	must.Equal(t, r.heartbeats.Load(), 1, "heartbeats")
 }
 

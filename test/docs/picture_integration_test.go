@@ -83,10 +83,6 @@ func statusAfterFirstRun(inbox *v1alpha1.MessagingInbox) v1alpha1.MessagingInbox
 			Sample:     &lossdetect.Sample{Counters: lossdetect.Counters{Clock: ranAt, Rows: 308_412, Bytes: 53 << 20}},
 			Transports: &policy.TransportSample{All: true, LastRecords: map[string]time.Time{"async": ranAt}},
 		},
-		Probes: []queuestate.Result{
-			{Transport: "async", At: ranAt, Seen: &queuestate.Observation{}},
-			{Transport: "failed", At: ranAt, Seen: &queuestate.Observation{Pending: 3, Oldest: new(ranAt.AddDate(0, 0, -2))}},
-		},
 		Cluster: &policy.ClusterFacts{},
 	}
 	first := policy.Evaluate(inbox, facts, ranAt)
