@@ -22,7 +22,7 @@ func createInboxWithWarnings(t *testing.T) *v1alpha1.MessagingInbox {
 	inbox := createInbox(t, newNamespace(t), "orders")
 	inbox.Status.Warnings = []v1alpha1.Warning{
 		{Reason: v1alpha1.ReasonRecordsLost, Message: "Records are gone.", Critical: true, ID: testLoss},
-		{Reason: v1alpha1.ReasonBacklog, Message: "A message waits."},
+		{Reason: v1alpha1.ReasonLeaseUnwritable, Message: "The lease cannot be written."},
 	}
 	inbox.Status.Retention = &v1alpha1.RetentionStatus{
 		OtherLeases: []v1alpha1.Lease{{ID: testLease, Expires: inbox.CreationTimestamp}},
@@ -38,7 +38,7 @@ func TestAcknowledge_ChangesNothingWithoutCurrentID(t *testing.T) {
 		return runPlugin(t, append([]string{"acknowledge", "-n", inbox.Namespace, "orders"}, id...)...)
 	}
 	list := run().must(t, exitDone, "Records are gone.", "recreate a dropped table", "-n "+inbox.Namespace+" orders "+testLoss+"\n")
-	must.Equal(t, strings.Contains(list.stdout, v1alpha1.ReasonBacklog), false, "a warning without an id is listed")
+	must.Equal(t, strings.Contains(list.stdout, v1alpha1.ReasonLeaseUnwritable), false, "a warning without an id is listed")
 	run("lost-20250101-000000").must(t, exitFailure, `no warning with the id "lost-20250101-000000"`)
 	run("").must(t, exitFailure, `no warning with the id ""`)
 	run(testLease).must(t, exitFailure, "lease "+testLease+" is still being refreshed")

@@ -43,7 +43,7 @@ func TestAudit_ReportsRisksWithReadOnlyRole(t *testing.T) {
 	run().must(t, exitDone, "No message in these queues is at risk", "orders", "40d ago", "999", " 1000 records\n")
 
 	out := run("--queue-table", "missing").must(t, exitFailure, "Incomplete", "has no table", "--queue-table").stdout
-	if strings.Contains(out, "observe.") || strings.Contains(out, "scan transport") {
+	if strings.Contains(out, "queue.table") || strings.Contains(out, "scan transport") {
 		t.Errorf("the output refers to a manifest:\n%s", out)
 	}
 	run("--table", "missing").must(t, exitFailure, "missing", "--table")

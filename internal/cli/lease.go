@@ -31,8 +31,7 @@ redelivered. Only rows that have not been refreshed for 25 hours are removed.
 The manifest's own lease is never released. If an earlier version of the
 manifest required a longer retention, the command lowers the lease to the
 present retention and restarts the hold. Do that only if the longer value was a
-mistake. It refuses if a transport cannot be probed, so it needs the same
-variables as "inbox prune". The role then needs SELECT, INSERT and UPDATE.
+mistake. The role then needs SELECT, INSERT and UPDATE.
 
 After a rollback, a lease can have rows that this version cannot parse, which
 stop all deletion. The command removes them once they are 25 hours old, even if

@@ -189,17 +189,17 @@ func TestReleaseLease_KeepsOwnLeaseAfterPause(t *testing.T) {
 	must.EqualList(t, leaseRows(t, url), rows)
 }
 
-func TestReleaseLease_DoesNotLowerAfterFailedProbe(t *testing.T) {
+func TestReleaseLease_DoesNotLowerLeaseOfDeployedResource(t *testing.T) {
 	t.Parallel()
-	const spec = "discardsFailedMessages: true, retention: {applicationPeriod: 365d}, " +
-		"transports: [{name: orders, type: redis, queue: {secretRef: {name: redis}, queue: orders}}], "
-	const unreachable = "INBOX_QUEUE_ORDERS_URL=redis://127.0.0.1:1"
+	const year = "retention: {applicationPeriod: 365d}, "
 	url := newExpiredInbox(t, 10)
-	pruneWith(t, url, spec+"redelivery: {maxDowntime: 300h}", unreachable).must(t, exitDone)
+	pruneWith(t, url, year+"redelivery: {maxDowntime: 300h}").must(t, exitDone)
 	rows := leaseRows(t, url)
-	release := command(url, "release-lease", rows[0][:10], "-f", writeManifest(t, spec))
-	release.Env = append(release.Env, unreachable)
-	finish(t, release, nil).must(t, exitFailure, "is unchanged", `"orders" cannot be probed`)
+	id := rows[0][:10]
+	file := writeManifest(t, year)
+	exported := string(must.Get(os.ReadFile(file)).Or(t)) + "\nstatus: {retention: {lease: '" + id + "'}}\n"
+	must.Succeed(t, os.WriteFile(file, []byte(exported), 0o600))
+	finish(t, command(url, "release-lease", id, "-f", file), nil).must(t, exitFailure, "is unchanged", "remove the status")
 	must.EqualList(t, leaseRows(t, url), rows)
 }
 

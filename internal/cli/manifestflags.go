@@ -25,9 +25,10 @@ const environmentHelp = `Environment variables take the place of the manifest's 
 cluster requires:
 
   INBOX_DATABASE_URL      the inbox's database, including its Doctrine queues
-  INBOX_QUEUE_<NAME>_URL  a redis or amqp transport with observe, or a doctrine
-                          transport with queue.secretRef; <NAME> is its name
-                          in upper case, with _ for all but letters and digits
+  INBOX_QUEUE_<NAME>_URL  a failure transport or outbox: in Redis if it has
+                          queue, in another database if it has queue.secretRef;
+                          <NAME> is the transport's name in upper case, with _
+                          for all but letters and digits
 
 For TLS, replace _URL with _CA, _CERTIFICATE and _KEY (all in PEM). For Redis
 sentinels, replace it with _SENTINEL_USERNAME and _SENTINEL_PASSWORD.`

@@ -56,13 +56,13 @@ func TestPrune_AdvisesRemovalOnlyInKnownFailureQueue(t *testing.T) {
 	t.Parallel()
 	// The unreadable message is in the queue "failed".
 	for name, test := range map[string]struct{ work, outbox, failure, advice string }{
-		"failure queue":           {"queue: work", "queue: outbox", "queue: failed", removalAdvice},
-		"unnamed failure queue":   {"queue: work", "queue: outbox", "", "set queue.name"},
-		"unnamed outbox":          {"queue: work", "", "queue: failed", "set queue.name"},
-		"outbox":                  {"queue: work", "queue: failed", "queue: dead", "let the relay publish"},
-		"work queue":              {"queue: failed", "queue: outbox", "queue: dead", "check the workers"},
-		"shared with the outbox":  {"queue: work", "queue: failed", "queue: failed", "inbox audit --list"},
-		"shared with the workers": {"queue: failed", "queue: outbox", "queue: failed", "inbox audit --list"},
+		"failure queue":           {"name: work", "name: outbox", "name: failed", removalAdvice},
+		"unnamed failure queue":   {"name: work", "name: outbox", "", "set queue.name"},
+		"unnamed outbox":          {"name: work", "", "name: failed", "set queue.name"},
+		"outbox":                  {"name: work", "name: failed", "name: dead", "let the relay publish"},
+		"work queue":              {"name: failed", "name: outbox", "name: dead", "check the workers"},
+		"shared with the outbox":  {"name: work", "name: failed", "name: failed", "inbox audit --list"},
+		"shared with the workers": {"name: failed", "name: outbox", "name: failed", "inbox audit --list"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -32,7 +32,7 @@ func TestOutput_IsIndependentOfPassword(t *testing.T) {
 		`AS 'BEGIN RAISE EXCEPTION ''a password is wrong''; END'; ` +
 		`CREATE TRIGGER refuse BEFORE INSERT OR DELETE ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION refuse()`
 	const withRedis = `transports: [{name: orders, type: amqp, failureTransport: failed},
-		{name: failed, type: redis, inbox: false, redelivery: {maxAge: 24h}, queue: {secretRef: {name: redis}, queue: failed}}]`
+		{name: failed, type: redis, inbox: false, redelivery: {maxAge: 24h}, queue: {name: failed, secretRef: {name: redis}}}]`
 	dryRun := pruneConfig(t, withRedis)
 	dryRun.Prune.DryRun = true
 	commands := map[string][]string{

@@ -202,23 +202,7 @@ func TestWindowAndCompletion_ReadCluster(t *testing.T) {
 	createInbox(t, namespace, "newsletter")
 	runPlugin(t, "window", "inbox/orders", "-n", namespace).must(t, exitDone, namespace+"/orders\n",
 		"RetentionSafe: True (Succeeded)")
-	observed := createInbox(t, namespace, "observed")
-	observed.Spec.Transports = []v1alpha1.Transport{{
-		Name: "orders", Type: v1alpha1.TransportAMQP,
-		Queue: &v1alpha1.QueueSpec{SecretRef: &v1alpha1.SecretKeyReference{Name: "broker", Key: "url"}},
-	}}
-	must.Succeed(t, kubeClient(t).Update(t.Context(), observed))
-	observed.Status.WorkingState = `{"version":2,"brokers":{"orders":{"consumerTimeout":"4h"}}}`
-	setStatus(t, observed,
-		metav1.Condition{
-			Type: v1alpha1.ConditionRetentionSafe, Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonTooShort,
-			Message: "Message from the status.",
-		})
-	runPlugin(t, "window", "observed", "-n", namespace).must(t, exitDone,
-		"           redelivery after lost acknowledgements  4h1m1.1s   observed\n",
-		"RetentionSafe: False (TooShort). Message from the status.")
-	runPlugin(t, "window", "-n", namespace).must(t, exitDone, "\n\n"+namespace+"/observed\n", "\n\n"+namespace+"/orders\n")
-	must.Succeed(t, kubeClient(t).Delete(t.Context(), observed))
+	runPlugin(t, "window", "-n", namespace).must(t, exitDone, namespace+"/newsletter\n", "\n\n"+namespace+"/orders\n")
 	out := runPlugin(t, "__complete", "status", "-n", namespace, "o").must(t, exitDone)
 	if !strings.HasPrefix(out.stdout, "orders\n:4\n") {
 		t.Errorf("the completions are\n%s", out.stdout)

@@ -275,45 +275,6 @@ func TestPrune_QuietPrintsOnlyWarnings(t *testing.T) {
 	must.Contain(t, run("[{name: orders, type: amqp}]", "--dry-run"), "Would delete 30 records")
 }
 
-func TestPrune_QuietReportsFailedProbeAndDeletes(t *testing.T) {
-	t.Parallel()
-	file := writeManifest(t,
-		"discardsFailedMessages: true, transports: [{name: orders, type: amqp, queue: {name: orders}}, {name: mails, type: amqp}]")
-	for brokerURL, want := range map[string]string{
-		"":                               "INBOX_QUEUE_ORDERS_URL is unset or empty",
-		"http://app:hunter2@127.0.0.1:1": "127.0.0.1:1",
-	} {
-		url := newExpiredInbox(t, 30)
-		c := command(url, "prune", "--quiet", "-f", file)
-		c.Env = append(c.Env, "INBOX_QUEUE_ORDERS_URL="+brokerURL)
-		mail := finish(t, c, nil).must(t, exitDone).stderr
-		must.Contain(t, mail, "Warning: Cannot probe transport orders", want)
-		must.Equal(t, strings.Contains(mail, "hunter2"), false, "the password is shown")
-		must.Equal(t, recordsLeft(t, url), 10, "remaining records")
-	}
-}
-
-func TestPrune_QuietReportsBacklogOnlyIfItPostponesDeletion(t *testing.T) {
-	t.Parallel()
-	// Without a scan, no record is renewed, so the retention must cover the wait.
-	file := writeManifest(t, "retention: {period: 168h, applicationPeriod: 8760h}, discardsFailedMessages: true, "+
-		"transports: [{name: orders, type: doctrine, scan: false, queue: {name: default}}, {name: mails, type: amqp}]")
-	run := func(age string) (mail string, records int64) {
-		url := newExpiredInbox(t, 30)
-		pgtest.ExecuteAt(t, url, symfony.MessagesTable, `INSERT INTO messenger_messages (headers, body, queue_name, created_at, available_at)
-			SELECT '{}', '{}', 'default', sent, sent FROM (SELECT now() - interval '`+age+`') AS message (sent)`)
-		return finish(t, command(url, "prune", "--quiet", "-f", file), nil).must(t, exitDone).stderr, recordsLeft(t, url)
-	}
-
-	mail, records := run("2 days")
-	must.Equal(t, mail, "", "a backlog within the period")
-	must.Equal(t, records, 10, "remaining records")
-
-	mail, records = run("20 days")
-	must.Contain(t, mail, "Warning: Backlog: ", "transport orders", "Deletion is postponed")
-	must.Equal(t, records, 40, "remaining records")
-}
-
 // newSlowInbox returns an inbox with 3000 expired records, in which every DELETE takes two seconds.
 func newSlowInbox(t *testing.T) string {
 	t.Helper()

@@ -35,7 +35,7 @@ import (
 const (
 	inInboxDatabase = "type: doctrine"
 	inOtherDatabase = "type: doctrine, queue: {secretRef: {name: failed}}"
-	inRedis         = "type: redis, queue: {secretRef: {name: failed}, queue: failed}"
+	inRedis         = "type: redis, queue: {name: failed, secretRef: {name: failed}}"
 )
 
 // withFailureQueue returns the spec of an application whose failure queue has no maxAge.
@@ -431,10 +431,6 @@ func TestCheck_ScansWithoutWriting(t *testing.T) {
 	url := newApplication(t)
 	finish(t, command(url, "check", "-f", writeManifest(t, withFailureQueue(inInboxDatabase))), nil).
 		must(t, exitDone, "public.messenger_messages", "Records to renew: 1")
-	const unscanned = "type: doctrine, scan: false, redelivery: {maxAge: 48h}, queue: {name: failed}"
-	finish(t, command(url, "check", "-f", writeManifest(t, withFailureQueue(unscanned))), nil).must(t, exitFailure,
-		"MaxAgeExceeded")
-	pruneWith(t, url, withFailureQueue(unscanned)).must(t, exitRefused, "MaxAgeExceeded")
 	mustHaveRecords(t, url, 1000, 0)
 	must.Equal(t, recordsLeft(t, url), 1000, "rows, including leases")
 }
@@ -451,6 +447,71 @@ func TestCheck_FailsOnIncompleteScan(t *testing.T) {
 		pgtest.ExecuteAt(t, url, sql)
 		o := finish(t, command(url, "check", "-f", writeManifest(t, withFailureQueue(inInboxDatabase))), nil)
 		must.Contain(t, o.must(t, exitFailure, want.reason).stderr, "inbox: orders "+want.cause)
+	}
+}
+
+func TestCheck_ReportsWrongQueueOnce(t *testing.T) {
+	t.Parallel()
+	broker := brokers.RunRedis(t)
+	for name, test := range map[string]struct{ failed, queueURL, problem string }{
+		"no variable":    {inRedis, "", "INBOX_QUEUE_FAILED_URL is unset or empty"},
+		"wrong URL":      {inRedis, "amqp://app:hunter2@rabbitmq", "the URL is not valid"},
+		"wrong host":     {inRedis, "redis://:hunter2@127.0.0.1:1", "127.0.0.1:1"},
+		"wrong stream":   {inRedis, broker.URL(), "has no stream"},
+		"wrong database": {inOtherDatabase, "postgresql://app:hunter2@127.0.0.1:1/queue", "127.0.0.1:1"},
+		"wrong table":    {"type: doctrine, queue: {table: missing}", "", "has no table"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c := command(newApplication(t), "check", "-f", writeManifest(t, withFailureQueue(test.failed)))
+			c.Env = append(c.Env, "INBOX_QUEUE_FAILED_URL="+test.queueURL)
+			o := finish(t, c, nil).must(t, exitFailure)
+			must.Equal(t, strings.Count(o.stdout, test.problem), 1, "mentions of the problem in", o.stdout)
+			must.Contain(t, o.stderr, "would not be pruned", test.problem)
+			must.Equal(t, strings.Contains(o.stdout+o.stderr, "hunter2"), false, "the password is shown")
+		})
+	}
+}
+
+func TestCheckAndPrune_NeedNoVariableOfWorkQueue(t *testing.T) {
+	t.Parallel()
+	url := newExpiredInbox(t, 30)
+	file := writeManifest(t,
+		"discardsFailedMessages: true, transports: [{name: orders, type: amqp}, {name: mails, type: redis, queue: {name: mails}}]")
+	check := finish(t, command(url, "check", "-f", file), nil).must(t, exitDone)
+	must.Equal(t, strings.Contains(check.stdout+check.stderr, "INBOX_QUEUE"), false, check.stdout, check.stderr)
+	prune := finish(t, command(url, "prune", "--quiet", "-f", file), nil).must(t, exitDone)
+	must.Equal(t, prune.stdout+prune.stderr, "", "the output of a quiet run")
+	must.Equal(t, recordsLeft(t, url), 10, "remaining records")
+}
+
+func TestCheck_WarnsOfUnreadableMessageThatOutlivesMaxAge(t *testing.T) {
+	t.Parallel()
+	url := newApplication(t)
+	pgtest.ExecuteAt(t, url, "UPDATE messenger_messages SET headers = '[]', body = 'x'")
+	check := func(maxAge string) outcome {
+		failed := "type: doctrine, queue: {name: failed}, redelivery: {maxAge: " + maxAge + "}"
+		file := writeManifest(t, withFailureQueue(failed)+"retention: {applicationPeriod: 365d}")
+		return finish(t, command(url, "check", "-f", file), nil)
+	}
+	check("41d").must(t, exitDone, "RecordsProtected   True")
+	check("39d").must(t, exitFailure, "Warning UnreadableMessages", "1 message with no readable id", "maxAge")
+}
+
+func TestPrune_RenewsDuplicateInWorkQueueOfScannedTable(t *testing.T) {
+	t.Parallel()
+	for name, transports := range map[string]string{
+		"table of the failure queue": withFailureQueue("type: doctrine, queue: {name: failed}"),
+		"table of the work queue": "discardsFailedMessages: true, " +
+			"transports: [{name: orders, type: doctrine, queue: {name: default, table: messenger_messages}}], ",
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			url := newApplication(t)
+			pgtest.ExecuteAt(t, url, "UPDATE messenger_messages SET queue_name = 'default'")
+			pruneWith(t, url, transports).must(t, exitDone)
+			mustHaveRecords(t, url, 1000, 1)
+		})
 	}
 }
 

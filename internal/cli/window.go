@@ -17,7 +17,7 @@ import (
 )
 
 const windowHelp = `Prints each transport's redelivery window and the required retention. Every term
-is listed with its value and origin (default, declared, dsn or observed).
+is listed with its value and origin (default or declared).
 -o json prints one object, whose field inboxes has an entry for each resource.
 
 `
@@ -30,8 +30,8 @@ func newWindowCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "window -f FILE...",
 		Short: "Print each transport's redelivery window and its terms",
-		Long: windowHelp + `The command reads only the manifests. "kubectl inbox window" also includes the
-values that the operator has observed.`,
+		Long: windowHelp + `The command reads only the manifests. For a resource in a cluster, use
+"kubectl inbox window".`,
 		Example: "  inbox window -f inbox.yaml",
 		Args:    onlyFurtherManifests("window %s"),
 		RunE: func(command *cobra.Command, arguments []string) error {
@@ -57,9 +57,8 @@ func newClusterWindowCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "window [NAME]",
 		Short: "Print each transport's redelivery window and its terms",
-		Long: windowHelp + `The command reads the named resource, or all resources in the namespace, and
-includes the values that the operator has observed. For a manifest, use
-"inbox window -f FILE".`,
+		Long: windowHelp + `The command reads the named resource, or all resources in the namespace. For a
+manifest, use "inbox window -f FILE".`,
 		Example:           "  kubectl inbox window orders -n shop",
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: w.completeName,

@@ -1,4 +1,4 @@
-// Package credentials builds database and broker connections from the Secrets that a resource
+// Package credentials builds database and queue connections from the Secrets that a resource
 // references. The manager, its Jobs and the CLI differ only in how they read a Secret.
 package credentials
 
@@ -182,7 +182,7 @@ func (r Resolver) Target(queue Queue, inboxSchema string) (queuescan.Target, err
 func (r Resolver) connectQueue(queue Queue) (queuescan.Target, error) {
 	spec := queue.Spec
 	place := queuescan.Place{Queue: spec.Name, Table: string(spec.Table)}
-	secret := brokerKeys(spec.SecretRef)
+	secret := queueKeys(spec.SecretRef)
 	values, err := r.read(secret)
 	if err != nil {
 		return queuescan.Target{}, err

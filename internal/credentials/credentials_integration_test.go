@@ -24,6 +24,14 @@ import (
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
+// scanProblem scans a queue and returns the error's message.
+func scanProblem(t *testing.T, r Resolver, queue Queue) string {
+	t.Helper()
+	target := must.Get(r.Target(queue, "")).Or(t)
+	_, err := queuescan.Scan(t.Context(), []queuescan.Target{target}, func(queuescan.Message) error { return nil })
+	return fmt.Sprint(err)
+}
+
 // login connects as a role and returns "user database encrypted", or the error.
 func login(t *testing.T, r Resolver, role *reference) string {
 	t.Helper()
@@ -133,8 +141,8 @@ func TestTarget_InheritsCAForOtherDatabase(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := secrets{"queue": {"url": test.url}, "ca": bundles}.resolver(v1alpha1.DatabaseSpec{CASecretRef: test.inbox})
-			observe := v1alpha1.QueueSpec{SecretRef: &reference{Name: "queue"}, CASecretRef: test.own}
-			pool, err := must.Get(r.Target(Queue{Type: redelivery.Doctrine, Queue: observe}, "")).Or(t).Open(t.Context())
+			spec := v1alpha1.QueueSpec{SecretRef: &reference{Name: "queue"}, CASecretRef: test.own}
+			pool, err := must.Get(r.Target(Queue{Type: redelivery.Doctrine, Spec: spec}, "")).Or(t).Open(t.Context())
 			if err == nil {
 				pool.Close()
 			}
@@ -168,9 +176,9 @@ func TestResolver_SeparatesNamespaces(t *testing.T) {
 	must.Get(gate.Open(t.Context(), theirs)).Fails(t, `"postgres" does not resolve`) // They still get a slot.
 
 	secret := &reference{Name: "redis"}
-	queue := Queue{Type: redelivery.Redis, Queue: v1alpha1.QueueSpec{SecretRef: secret, CASecretRef: secret}}
-	must.Get(queuescan.Probe(t.Context(), must.Get(shop.Target(queue, "")).Or(t))).Fails(t, "has no stream")
-	must.Get(queuescan.Probe(t.Context(), must.Get(other.Target(queue, "")).Or(t))).Fails(t, "cannot be resolved")
+	queue := Queue{Type: redelivery.Redis, Spec: v1alpha1.QueueSpec{Name: "failed", SecretRef: secret, CASecretRef: secret}}
+	must.Contain(t, scanProblem(t, shop, queue), "has no stream")
+	must.Contain(t, scanProblem(t, other, queue), "cannot be resolved")
 }
 
 func TestDatabase_SaysWhereMissingPasswordBelongs(t *testing.T) {
@@ -192,12 +200,11 @@ func TestDatabase_SaysWhereMissingPasswordBelongs(t *testing.T) {
 func TestResolver_SaysThatOperatorConnectsFromOwnPods(t *testing.T) {
 	failures := func(host string) []string {
 		r := secrets{
-			"db":     {"url": "postgresql://shop@" + host + ":1/app"},
-			"broker": {"url": "http://" + host + ":1"},
+			"db":    {"url": "postgresql://shop@" + host + ":1/app"},
+			"redis": {"url": "redis://" + host + ":1"},
 		}.resolver(v1alpha1.DatabaseSpec{SecretRef: reference{Name: "db"}})
-		queue := Queue{Type: redelivery.AMQP, Queue: v1alpha1.QueueSpec{SecretRef: &reference{Name: "broker"}}}
-		_, err := queuescan.Probe(t.Context(), must.Get(r.Target(queue, "")).Or(t))
-		return []string{login(t, r, nil), fmt.Sprint(err)}
+		queue := Queue{Type: redelivery.Redis, Spec: v1alpha1.QueueSpec{Name: "failed", SecretRef: &reference{Name: "redis"}}}
+		return []string{login(t, r, nil), scanProblem(t, r, queue)}
 	}
 	for _, message := range failures("127.0.0.1") {
 		must.Equal(t, strings.Contains(message, "pods"), false, "the CLI mentions pods: "+message)

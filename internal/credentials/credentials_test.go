@@ -93,7 +93,7 @@ func TestDatabase_RefusesContradictingName(t *testing.T) {
 
 // Falling back to the inbox's database would scan the wrong table.
 func TestTarget_RejectsUnknownDatabase(t *testing.T) {
-	queue := Queue{Type: redelivery.Doctrine, Queue: v1alpha1.QueueSpec{SecretRef: &reference{Name: "queue"}}}
+	queue := Queue{Type: redelivery.Doctrine, Spec: v1alpha1.QueueSpec{SecretRef: &reference{Name: "queue"}}}
 	data := secrets{"db": {"url": "postgresql://u@h/d"}, "queue": {"url": "doctrine://default?queue_name=failed"}}
 	r := data.resolver(v1alpha1.DatabaseSpec{})
 	must.Equal(t, must.Get(r.Target(queue, "")).Or(t).InInboxDatabase(), true)

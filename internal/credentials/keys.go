@@ -32,7 +32,7 @@ func (r Resolver) roleKeys(role v1alpha1.SecretKeyReference) selection {
 	return s
 }
 
-func brokerKeys(ref *v1alpha1.SecretKeyReference) selection {
+func queueKeys(ref *v1alpha1.SecretKeyReference) selection {
 	if ref == nil {
 		return selection{}
 	}
@@ -65,7 +65,7 @@ func (r Resolver) Keys(roles []*v1alpha1.SecretKeyReference, queues []Queue) map
 	}
 	for _, queue := range queues {
 		spec := queue.Spec
-		all = append(all, brokerKeys(spec.SecretRef), caKeys(spec.CASecretRef), certificateKeys(spec.ClientCertificateSecretRef))
+		all = append(all, queueKeys(spec.SecretRef), caKeys(spec.CASecretRef), certificateKeys(spec.ClientCertificateSecretRef))
 		if queue.Type == redelivery.Doctrine {
 			all = append(all, r.roleKeys(r.Spec.SecretRef))
 		}

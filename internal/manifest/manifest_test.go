@@ -155,12 +155,21 @@ func TestParse_RejectsInvalidManifests(t *testing.T) {
 			"  transports: [{name: a, type: beanstalkd, redelivery: {redeliverTimeout: 1h}}]",
 			"requires type doctrine, redis",
 		},
-		"observe on sqs": {
-			"  transports: [{name: a, type: sqs, queue: {secretRef: {name: sqs}}}]",
-			"spec.transports[0].queue: Invalid value: only doctrine, redis and amqp transports can be probed: remove observe",
+		"queue on amqp": {
+			"  transports: [{name: a, type: amqp, queue: {name: a}}]",
+			"spec.transports[0].queue: Invalid value: only Doctrine and Redis queues can be scanned: remove queue",
 		},
-		"observe on beanstalkd": {
-			"  transports: [{name: a, type: beanstalkd, queue: {name: a}}]", "can be probed: remove observe",
+		"queue on sqs": {
+			"  transports: [{name: a, type: sqs, queue: {secretRef: {name: sqs}}}]", "only Doctrine and Redis queues can be scanned",
+		},
+		"unknown field of a transport": {
+			"  transports: [{name: a, type: doctrine, observe: {}}]",
+			"spec.transports[0].observe: Forbidden: unknown field; valid fields: ",
+		},
+		"unknown field of a queue": {
+			"  transports: [{name: a, type: redis, queue: {secretRef: {name: a}, group: symfony}}]",
+			"spec.transports[0].queue.group: Forbidden: unknown field; valid fields: " +
+				"caSecretRef, clientCertificateSecretRef, name, secretRef, table",
 		},
 		"option of another type": {
 			"  transports: [{name: a, type: amqp, redelivery: {ttr: 90s}}]",

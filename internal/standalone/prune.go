@@ -27,7 +27,7 @@ type Pruning struct {
 	// Refusal reports why no record may be deleted. It is nil if deletion is allowed.
 	Refusal *pruner.Report
 	// Warnings name what would otherwise go unnoticed: undeclared transports, missing tables,
-	// and a backlog or leases that postpone deletion.
+	// and leases that postpone deletion.
 	Warnings []string
 	// Locks names the sessions that have locked the table, or is empty.
 	Locks string
@@ -75,7 +75,11 @@ func PlanPruning(ctx context.Context, inbox *v1alpha1.MessagingInbox, env runcon
 			}
 		}
 	}
-	plan.Warnings = transportWarnings(decision)
+	// Gaps that the manifest declares, such as inbox: false, are omitted: cron would mail them every hour.
+	if policy.HasUndeclaredRecords(decision.MessagingInbox) {
+		coverage := meta.FindStatusCondition(decision.Status.Conditions, v1alpha1.ConditionCoverageComplete)
+		plan.Warnings = append(plan.Warnings, coverage.Message)
+	}
 	for _, table := range o.Facts.Database.Schema.MissingTables {
 		plan.Warnings = append(plan.Warnings, queuescan.MissingTableWarning(table))
 	}
@@ -87,16 +91,6 @@ func PlanPruning(ctx context.Context, inbox *v1alpha1.MessagingInbox, env runcon
 func hasNoRecords(sample *policy.TransportSample) bool {
 	sawAll := sample != nil && sample.All
 	return sawAll && len(sample.Others) == 0 && len(sample.LastRecords) == 0
-}
-
-// transportWarnings returns the warnings about undeclared transports and a backlog. It omits
-// the gaps that the manifest declares, such as inbox: false, which cron would mail every hour.
-func transportWarnings(decision *policy.Decision) (messages []string) {
-	conditions := decision.Status.Conditions
-	if policy.HasUndeclaredRecords(decision.MessagingInbox) {
-		messages = append(messages, meta.FindStatusCondition(conditions, v1alpha1.ConditionCoverageComplete).Message)
-	}
-	return messages
 }
 
 // leaseWarnings returns the warnings about leases that postpone deletion. A lowered retention is usually
@@ -135,7 +129,8 @@ func LowerLease(ctx context.Context, inbox *v1alpha1.MessagingInbox, env runconf
 			"and it has no longer retention than the manifest requires. If that retention is wrong, correct the manifest first", id)
 	}
 	if claim.Provisional {
-		return 0, fmt.Errorf("lease %s is unchanged, because a broker's settings are unknown; run inbox check to see which", id)
+		return 0, fmt.Errorf("lease %s is unchanged, because the manifest's status names the lease of a deployed resource; "+
+			"remove the status from the manifest", id)
 	}
 	claim.DropPrevious = true
 	if err := (Pruning{claim: claim, leases: o.LeaseTable()}).PublishLease(ctx, env); err != nil {

@@ -65,7 +65,7 @@ func List(inboxes []v1alpha1.MessagingInbox, options Options) string {
 }
 
 // listedConcerns omits the gaps in coverage that the spec declares, as kubectl get does. They are permanent,
-// and would hide a failed probe.
+// and would hide a failed check.
 func listedConcerns(inbox *v1alpha1.MessagingInbox) []metav1.Condition {
 	concerns := policy.Concerns(inbox.Status.Conditions)
 	if policy.HasUndeclaredRecords(inbox) {

@@ -53,7 +53,7 @@ func TestShow_PrintsEachWarningOnce(t *testing.T) {
 			Reason: v1alpha1.ReasonRecordsLost, Message: "Records are gone.", Critical: true,
 			Until: new(metav1.NewTime(now.Add(47 * time.Hour))),
 		},
-		{Reason: v1alpha1.ReasonBacklog, Message: "A message waits.", HoldsDeletion: true},
+		{Reason: v1alpha1.ReasonStatusUnreadable, Message: "The working state is lost.", HoldsDeletion: true},
 	}
 	inbox.Status.Conditions = append(inbox.Status.Conditions, policy.RecordsProtected(inbox.Status.Warnings))
 	compare(t, "warnings", Show(inbox, Options{Now: now}))
@@ -80,7 +80,7 @@ func TestShowAndList_ReportReadiness(t *testing.T) {
 		"Ready, suspended":          func(i *inbox) { i.Spec.Suspend = true },
 		"Ready, pruning suspended":  func(i *inbox) { i.Spec.Pruning.Suspend = true },
 		"Not ready":                 func(i *inbox) { i.Status.Conditions[0].Status = metav1.ConditionFalse },
-		"warning (ProbeFailed)":     func(i *inbox) { i.Status = read(t).Status },
+		"warning (RunFailed)":       func(i *inbox) { i.Status = read(t).Status },
 		"Not reconciled":            func(i *inbox) { i.Status = v1alpha1.MessagingInboxStatus{} },
 		"the spec has changed":      func(i *inbox) { i.Generation++ },
 		"an update was due 30m ago": func(i *inbox) { i.Status.Pruning.NextRun = ago(30) },
@@ -122,9 +122,9 @@ func TestList_OmitsDeclaredGaps(t *testing.T) {
 	must.Contain(t, list(), "warning (UncoveredRecords)")
 
 	inbox.Spec.Transports = []v1alpha1.Transport{{Name: "mail", Inbox: new(false)}}
-	must.Contain(t, list(), "warning (ProbeFailed)")
+	must.Contain(t, list(), "warning (RunFailed)")
 
-	meta.RemoveStatusCondition(&inbox.Status.Conditions, v1alpha1.ConditionTransportsObserved)
+	meta.RemoveStatusCondition(&inbox.Status.Conditions, v1alpha1.ConditionPruningHealthy)
 	must.Contain(t, list(), "  Ready\n")
 	must.Contain(t, Show(inbox, Options{Now: now}), "warning (UncoveredRecords)")
 }
@@ -134,7 +134,7 @@ func TestShow_PutsFaultBeforeDeclaredGap(t *testing.T) {
 	meta.SetStatusCondition(&inbox.Status.Conditions, metav1.Condition{
 		Type: v1alpha1.ConditionCoverageComplete, Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonUnprotectedTransports,
 	})
-	must.Contain(t, Show(inbox, Options{Now: now}), "Ready, with a warning (ProbeFailed)")
+	must.Contain(t, Show(inbox, Options{Now: now}), "Ready, with a warning (RunFailed)")
 }
 
 func TestShow_PrintsRunMessageWhileDeletionIsDelayed(t *testing.T) {

@@ -118,16 +118,13 @@ func (f *fixture) observe(t *testing.T) string {
 	if !o.Verdict.Met() {
 		return fmt.Sprintf("the table violates the contract: %+v", o.Verdict)
 	}
-	return f.probe(t, config)
+	return f.scan(t, config)
 }
 
-// probe counts the failed messages, and reads them as a pruning run does.
-func (f *fixture) probe(t *testing.T, config *postgres.Config) string {
+// scan reads the failed messages as a pruning run does.
+func (f *fixture) scan(t *testing.T, config *postgres.Config) string {
 	target := must.Get(queuescan.NewDoctrineTarget("failed", "doctrine://default?queue_name=failed",
 		queuescan.Place{}, config)).Or(t)
-	if _, err := queuescan.Probe(t.Context(), target); err != nil {
-		return queuescan.Explain(target, err).Error()
-	}
 	if _, err := queuescan.Scan(t.Context(), []queuescan.Target{target}, func(queuescan.Message) error { return nil }); err != nil {
 		return err.Error()
 	}

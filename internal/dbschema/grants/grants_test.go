@@ -42,6 +42,21 @@ func TestSQL_FollowsSpec(t *testing.T) {
 	})
 }
 
+func TestSQL_GrantsTablesThatRunsScan(t *testing.T) {
+	script := SQL(inbox(t, `database: {secretRef: {name: db}}
+  transports:
+  - {name: orders, type: doctrine, failureTransport: failed, outbox: outbox, queue: {table: work}}
+  - {name: failed, type: doctrine, inbox: false}
+  - {name: outbox, type: doctrine, inbox: false, queue: {table: relay.outbox}}
+  - {name: backup, type: doctrine, inbox: false, scan: false, queue: {table: backup}}`), Roles{Observe: "o"})
+	must.EqualList(t, regexp.MustCompile(`GRANT SELECT ON [^;']*;`).FindAllString(script, -1), []string{
+		`GRANT SELECT ON TABLE "public"."messenger_inbox" TO "o";`,
+		`GRANT SELECT ON TABLE "work" TO "o";`,
+		`GRANT SELECT ON TABLE "messenger_messages" TO "o";`,
+		`GRANT SELECT ON TABLE "relay"."outbox" TO "o";`,
+	})
+}
+
 func TestSQL_OmitsUnsetHandlerRole(t *testing.T) {
 	if script := SQL(inbox(t, oneRole), Roles{Observe: "observe"}); strings.Contains(script, "workers") {
 		t.Errorf("the script names the workers:\n%s", script)

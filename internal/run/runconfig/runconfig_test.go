@@ -59,52 +59,52 @@ func TestQueues_HaveDistinctVariables(t *testing.T) {
 }
 
 func TestForScan_OrdersScannedQueues(t *testing.T) {
-	const observed = "inbox: false, queue: {secretRef: {name: s}}"
+	const withQueue = "inbox: false, queue: {secretRef: {name: s}}"
 	for name, test := range map[string]struct{ transports, want string }{
 		"outbox before failure transport": {`
 			{name: a, type: amqp, failureTransport: f, outbox: o},
-			{name: f, type: redis, ` + observed + `},
-			{name: o, type: doctrine, ` + observed + `}`, "o f"},
+			{name: f, type: redis, ` + withQueue + `},
+			{name: o, type: doctrine, ` + withQueue + `}`, "o f"},
 		"failure transport of an outbox": {`
 			{name: a, type: sync, outbox: o},
 			{name: o, type: doctrine, failureTransport: f, inbox: false},
-			{name: f, type: doctrine, ` + observed + `}`, "o f"},
+			{name: f, type: doctrine, ` + withQueue + `}`, "o f"},
 		"chain of failure transports": {`
-			{name: p, type: doctrine, ` + observed + `},
+			{name: p, type: doctrine, ` + withQueue + `},
 			{name: a, type: amqp, failureTransport: f},
-			{name: f, type: doctrine, failureTransport: p, ` + observed + `}`, "f p"},
+			{name: f, type: doctrine, failureTransport: p, ` + withQueue + `}`, "f p"},
 		"chain behind an outbox": {`
-			{name: p, type: redis, ` + observed + `},
-			{name: q, type: redis, failureTransport: p, ` + observed + `},
+			{name: p, type: redis, ` + withQueue + `},
+			{name: q, type: redis, failureTransport: p, ` + withQueue + `},
 			{name: a, type: amqp, outbox: o},
-			{name: o, type: doctrine, failureTransport: q, ` + observed + `}`, "o q p"},
+			{name: o, type: doctrine, failureTransport: q, ` + withQueue + `}`, "o q p"},
 		"outbox that is also a failure transport": {`
 			{name: a, type: amqp, outbox: o},
 			{name: b, type: amqp, failureTransport: f},
-			{name: o, type: doctrine, ` + observed + `},
-			{name: f, type: doctrine, failureTransport: o, ` + observed + `}`, "f o"},
+			{name: o, type: doctrine, ` + withQueue + `},
+			{name: f, type: doctrine, failureTransport: o, ` + withQueue + `}`, "f o"},
 		"batch handlers": {`
 			{name: b, type: amqp, batchHandlers: true, failureTransport: f},
-			{name: f, type: doctrine, ` + observed + `}`, "f"},
+			{name: f, type: doctrine, ` + withQueue + `}`, "f"},
 		"sync with and without a failure transport": {`
 			{name: a, type: sync},
 			{name: b, type: sync, failureTransport: g},
-			{name: f, type: redis, ` + observed + `},
-			{name: g, type: redis, ` + observed + `}`, "g"},
+			{name: f, type: redis, ` + withQueue + `},
+			{name: g, type: redis, ` + withQueue + `}`, "g"},
 		"shared failure transport": {`
 			{name: a, type: amqp, failureTransport: f},
 			{name: b, type: amqp, failureTransport: f},
-			{name: f, type: doctrine, ` + observed + `}`, "f"},
-		"doctrine without observe": {`
+			{name: f, type: doctrine, ` + withQueue + `}`, "f"},
+		"doctrine without queue": {`
 			{name: a, type: amqp, failureTransport: f},
 			{name: f, type: doctrine, inbox: false}`, "f"},
 		"unscannable broker": {`
 			{name: a, type: amqp, failureTransport: f},
-			{name: f, type: amqp, ` + observed + `}`, ""},
+			{name: f, type: amqp, inbox: false}`, ""},
 		"transports without an inbox": {`
 			{name: a, type: amqp, inbox: false, failureTransport: f},
 			{name: b, type: amqp, inbox: false, outbox: f},
-			{name: f, type: doctrine, ` + observed + `}`, ""},
+			{name: f, type: doctrine, ` + withQueue + `}`, ""},
 		"work queue": {`
 			{name: a, type: redis, queue: {secretRef: {name: s}}}`, ""},
 	} {

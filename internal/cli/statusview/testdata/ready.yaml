@@ -21,9 +21,9 @@ status:
         recordsRenewed: 2
         queues: [{source: public.messenger_messages, queue: failed, messages: 3, oldestMessage: "2026-10-21T12:00:00Z"}]
   transports:
-  - {name: orders, covered: true, window: 98h46m43.4s, lastRecord: "2026-11-30T11:30:00Z", oldestMessage: "2026-11-30T11:58:00Z"}
+  - {name: orders, covered: true, window: 98h46m43.4s, lastRecord: "2026-11-30T11:30:00Z"}
   - {name: failed}
   conditions:
   - {type: Ready, status: "True", reason: Succeeded, message: The inbox is ready.}
   - {type: RetentionSafe, status: "True", reason: Succeeded, message: The retention is sufficient.}
-  - {type: TransportsObserved, status: "False", reason: ProbeFailed, message: The broker is unreachable.}
+  - {type: PruningHealthy, status: "False", reason: RunFailed, message: The last run failed.}
