@@ -189,20 +189,6 @@ func TestReleaseLease_KeepsOwnLeaseAfterPause(t *testing.T) {
 	must.EqualList(t, leaseRows(t, url), rows)
 }
 
-func TestReleaseLease_DoesNotLowerLeaseOfDeployedResource(t *testing.T) {
-	t.Parallel()
-	const year = "retention: {applicationPeriod: 365d}, "
-	url := newExpiredInbox(t, 10)
-	pruneWith(t, url, year+"redelivery: {maxDowntime: 300h}").must(t, exitDone)
-	rows := leaseRows(t, url)
-	id := rows[0][:10]
-	file := writeManifest(t, year)
-	exported := string(must.Get(os.ReadFile(file)).Or(t)) + "\nstatus: {retention: {lease: '" + id + "'}}\n"
-	must.Succeed(t, os.WriteFile(file, []byte(exported), 0o600))
-	finish(t, command(url, "release-lease", id, "-f", file), nil).must(t, exitFailure, "is unchanged", "remove the status")
-	must.EqualList(t, leaseRows(t, url), rows)
-}
-
 func TestReleaseLease_RemovesUnparsableRowsAfterRollback(t *testing.T) {
 	t.Parallel()
 	url, file := newApplication(t), writeManifest(t, withFailureQueue(inInboxDatabase))

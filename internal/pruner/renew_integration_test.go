@@ -48,9 +48,9 @@ func (i *inbox) seedApplication() Options {
 
 func (i *inbox) renewalOptions() Options { return i.renewalOptionsFor("doctrine://default") }
 
-func (i *inbox) renewalOptionsFor(dsn string) Options {
+func (i *inbox) renewalOptionsFor(queueDSN string) Options {
 	config := connect.Config(i.t, i.url)
-	target := must.Get(queuescan.NewDoctrineTarget("failed", dsn, queuescan.Place{}, config)).Or(i.t)
+	target := must.Get(queuescan.NewDoctrineTarget("failed", queueDSN, queuescan.Place{}, config)).Or(i.t)
 	target.InboxSchema = "public"
 	o := i.options()
 	o.Lease, o.Transports = blue, []string{"orders", "billing"}

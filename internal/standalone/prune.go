@@ -128,10 +128,6 @@ func LowerLease(ctx context.Context, inbox *v1alpha1.MessagingInbox, env runconf
 		return 0, fmt.Errorf("lease %s is unchanged: it is this manifest's own, which can only be lowered, "+
 			"and it has no longer retention than the manifest requires. If that retention is wrong, correct the manifest first", id)
 	}
-	if claim.Provisional {
-		return 0, fmt.Errorf("lease %s is unchanged, because the manifest's status names the lease of a deployed resource; "+
-			"remove the status from the manifest", id)
-	}
 	claim.DropPrevious = true
 	if err := (Pruning{claim: claim, leases: o.LeaseTable()}).PublishLease(ctx, env); err != nil {
 		return 0, fmt.Errorf("lease %s cannot be written: %s", id, postgres.Classify(err).Message)
