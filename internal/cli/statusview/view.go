@@ -65,21 +65,13 @@ func List(inboxes []v1alpha1.MessagingInbox, options Options) string {
 }
 
 // listedConcerns omits the gaps in coverage that the spec declares, as kubectl get does. They are permanent,
-// and would hide a failed check.
+// and would hide the resource's other states.
 func listedConcerns(inbox *v1alpha1.MessagingInbox) []metav1.Condition {
 	concerns := policy.Concerns(inbox.Status.Conditions)
 	if policy.HasUndeclaredRecords(inbox) {
 		return concerns
 	}
 	return slices.DeleteFunc(concerns, func(c metav1.Condition) bool { return c.Type == v1alpha1.ConditionCoverageComplete })
-}
-
-// headlineConcerns includes the declared gaps in coverage only if no other check has failed.
-func headlineConcerns(inbox *v1alpha1.MessagingInbox) []metav1.Condition {
-	if faults := listedConcerns(inbox); len(faults) > 0 && faults[0].Status == metav1.ConditionFalse {
-		return faults
-	}
-	return policy.Concerns(inbox.Status.Conditions)
 }
 
 func leaseID(inbox *v1alpha1.MessagingInbox) string {
@@ -95,7 +87,7 @@ func Show(inbox *v1alpha1.MessagingInbox, options Options) string {
 	v := &view{Options: options}
 	status := &inbox.Status
 	v.row("Name:", inbox.Namespace+"/"+inbox.Name)
-	v.coloredRow("Status:", v.readiness(inbox, headlineConcerns(inbox)))
+	v.coloredRow("Status:", v.readiness(inbox, policy.Concerns(status.Conditions)))
 	v.retention(status.Retention)
 	v.longPeriod(&inbox.Spec)
 	if t := status.Table; t != nil {

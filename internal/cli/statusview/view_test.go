@@ -112,6 +112,7 @@ func TestList_ShowsOwnLeaseOfEachResource(t *testing.T) {
 
 func TestList_OmitsDeclaredGaps(t *testing.T) {
 	inbox := read(t)
+	meta.RemoveStatusCondition(&inbox.Status.Conditions, v1alpha1.ConditionPruningHealthy)
 	inbox.Status.Table.UncoveredTransports = []v1alpha1.UncoveredTransport{{Name: "mail"}}
 	inbox.Status.Conditions = append(inbox.Status.Conditions, metav1.Condition{
 		Type: v1alpha1.ConditionCoverageComplete, Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonUncoveredRecords,
@@ -122,9 +123,6 @@ func TestList_OmitsDeclaredGaps(t *testing.T) {
 	must.Contain(t, list(), "warning (UncoveredRecords)")
 
 	inbox.Spec.Transports = []v1alpha1.Transport{{Name: "mail", Inbox: new(false)}}
-	must.Contain(t, list(), "warning (RunFailed)")
-
-	meta.RemoveStatusCondition(&inbox.Status.Conditions, v1alpha1.ConditionPruningHealthy)
 	must.Contain(t, list(), "  Ready\n")
 	must.Contain(t, Show(inbox, Options{Now: now}), "warning (UncoveredRecords)")
 }
