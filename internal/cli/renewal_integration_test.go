@@ -456,9 +456,9 @@ func TestCheck_ReportsWrongQueueOnce(t *testing.T) {
 	for name, test := range map[string]struct{ failed, queueURL, problem string }{
 		"no variable":    {inRedis, "", "INBOX_QUEUE_FAILED_URL is unset or empty"},
 		"wrong URL":      {inRedis, "amqp://app:hunter2@rabbitmq", "the URL is not valid"},
-		"wrong host":     {inRedis, "redis://:hunter2@127.0.0.1:1", "127.0.0.1:1"},
-		"wrong stream":   {inRedis, broker.URL(), "has no stream"},
-		"wrong database": {inOtherDatabase, "postgresql://app:hunter2@127.0.0.1:1/queue", "127.0.0.1:1"},
+		"wrong host":     {inRedis, "redis://:hunter2@127.0.0.1:1", "redis://127.0.0.1:1"},
+		"wrong stream":   {inRedis, broker.URL(), "does not exist"},
+		"wrong database": {inOtherDatabase, "postgresql://app:hunter2@127.0.0.1:1/queue", "127.0.0.1:1/queue"},
 		"wrong table":    {"type: doctrine, queue: {table: missing}", "", "has no table"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -491,7 +491,7 @@ func TestCheck_WarnsOfUnreadableMessageThatOutlivesMaxAge(t *testing.T) {
 	pgtest.ExecuteAt(t, url, "UPDATE messenger_messages SET headers = '[]', body = 'x'")
 	check := func(maxAge string) outcome {
 		failed := "type: doctrine, queue: {name: failed}, redelivery: {maxAge: " + maxAge + "}"
-		file := writeManifest(t, withFailureQueue(failed)+"retention: {applicationPeriod: 365d}")
+		file := writeManifest(t, withFailureQueue(failed)+"retention: {applicationPeriod: 365d, period: 60d}")
 		return finish(t, command(url, "check", "-f", file), nil)
 	}
 	check("41d").must(t, exitDone, "RecordsProtected   True")

@@ -177,7 +177,7 @@ func TestResolver_SeparatesNamespaces(t *testing.T) {
 
 	secret := &reference{Name: "redis"}
 	queue := Queue{Type: redelivery.Redis, Spec: v1alpha1.QueueSpec{Name: "failed", SecretRef: secret, CASecretRef: secret}}
-	must.Contain(t, scanProblem(t, shop, queue), "has no stream")
+	must.Contain(t, scanProblem(t, shop, queue), "stream failed", "does not exist")
 	must.Contain(t, scanProblem(t, other, queue), "cannot be resolved")
 }
 
