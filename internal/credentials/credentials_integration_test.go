@@ -124,6 +124,7 @@ func TestDatabase_Authentication(t *testing.T) {
 
 func TestTarget_InheritsCAForOtherDatabase(t *testing.T) {
 	server := pgtest.Run(t, pgtest.Options{TLS: true, HBA: []string{"hostnossl all all all reject"}})
+	const connected = "has no table"
 	bare, _, _ := strings.Cut(server.URL("postgres"), "?")
 	right, wrong := &reference{Name: "ca"}, &reference{Name: "ca", Key: "wrong"}
 	bundles := map[string]string{"ca.crt": string(server.CAPEM()), "wrong": string(certificates.New(t).PEM)}
@@ -132,21 +133,17 @@ func TestTarget_InheritsCAForOtherDatabase(t *testing.T) {
 		inbox, own *reference
 		want       string
 	}{
-		"inherited":          {bare + "?sslmode=verify-full", right, nil, "<nil>"},
+		"inherited":          {bare + "?sslmode=verify-full", right, nil, connected},
 		"inherited is wrong": {bare, wrong, nil, "untrusted CA"},
-		"own":                {bare, wrong, right, "<nil>"},
+		"own":                {bare, wrong, right, connected},
 		"own is wrong":       {bare, right, wrong, "untrusted CA"},
-		"sslrootcert":        {server.URL("postgres"), wrong, nil, "<nil>"},
+		"sslrootcert":        {server.URL("postgres"), wrong, nil, connected},
 		"TLS disabled":       {bare + "?sslmode=disable", right, nil, "only encrypted connections"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := secrets{"queue": {"url": test.url}, "ca": bundles}.resolver(v1alpha1.DatabaseSpec{CASecretRef: test.inbox})
 			spec := v1alpha1.QueueSpec{SecretRef: &reference{Name: "queue"}, CASecretRef: test.own}
-			pool, err := must.Get(r.Target(Queue{Type: redelivery.Doctrine, Spec: spec}, "")).Or(t).Open(t.Context())
-			if err == nil {
-				pool.Close()
-			}
-			must.Contain(t, fmt.Sprint(err), test.want)
+			must.Contain(t, scanProblem(t, r, Queue{Type: redelivery.Doctrine, Spec: spec}), test.want)
 		})
 	}
 }
