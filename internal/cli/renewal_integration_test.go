@@ -473,6 +473,15 @@ func TestCheck_ReportsWrongQueueOnce(t *testing.T) {
 	}
 }
 
+func TestCheck_ReportsWrongQueueBeforeMigration(t *testing.T) {
+	t.Parallel()
+	url := newApplication(t)
+	pgtest.ExecuteAt(t, url, "DROP TABLE messenger_inbox")
+	c := command(url, "check", "-f", writeManifest(t, withFailureQueue(inRedis)))
+	c.Env = append(c.Env, "INBOX_QUEUE_FAILED_URL=redis://127.0.0.1:1")
+	finish(t, c, nil).must(t, exitFailure, "RenewalIncomplete", "redis://127.0.0.1:1")
+}
+
 func TestCheckAndPrune_NeedNoVariableOfWorkQueue(t *testing.T) {
 	t.Parallel()
 	url := newExpiredInbox(t, 30)

@@ -4,7 +4,9 @@
 package standalone
 
 import (
+	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -12,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/observe"
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/postgres"
@@ -52,10 +55,13 @@ func Manifests(ctx context.Context, inboxes []*v1alpha1.MessagingInbox, env runc
 	for _, inbox := range inboxes {
 		o := gather(ctx, inbox, env, false)
 		decision := evaluate(o)
-		if decision.MayRenew {
+		switch {
+		case decision.MayRenew:
 			o.Facts.Scan = scanQueues(ctx, decision, env)
-			decision = evaluate(o)
+		case o.DB != nil:
+			o.Facts.Scan = checkExternalQueues(ctx, decision, env)
 		}
+		decision = evaluate(o)
 		result := Result{Decision: decision, Scan: o.Facts.Scan}
 		if leases := o.Facts.Leases.Current; leases != nil {
 			result.LastScans = leases.LastScans()
@@ -129,4 +135,18 @@ func scanQueues(ctx context.Context, decision *policy.Decision, env runconfig.En
 		return &v1alpha1.ScanResult{Problem: report.Message}
 	}
 	return runner.ScanResult(report.Scan)
+}
+
+// checkExternalQueues reads the queues that have their own URL, for a resource that cannot renew yet. It
+// returns nil unless one fails. A queue in the inbox's database is left out, because the migration that
+// creates the inbox table may create its table too.
+func checkExternalQueues(ctx context.Context, decision *policy.Decision, env runconfig.Env) *v1alpha1.ScanResult {
+	config := runconfig.ForScan(&decision.Spec)
+	config.Prune.Queues = slices.DeleteFunc(config.Prune.Queues, func(q runconfig.Queue) bool { return q.Spec.SecretRef == nil })
+	targets, unresolved := runner.ScanTargets(config, env, postgres.Limits{})
+	_, scanErr := queuescan.Scan(ctx, targets, func(queuescan.Message) error { return nil })
+	if err := cmp.Or(unresolved, scanErr); err != nil {
+		return &v1alpha1.ScanResult{Problem: err.Error()}
+	}
+	return nil
 }
