@@ -40,6 +40,20 @@ type ScanResult struct {
 	// +optional
 	// +listType=atomic
 	Queues []ScannedQueue `json:"queues,omitempty"`
+	// outboxes are the outboxes that the run could read, most overdue first.
+	// +optional
+	// +listType=atomic
+	Outboxes []ScannedOutbox `json:"outboxes,omitempty"`
+}
+
+// ScannedOutbox describes an outbox at the time of the scan.
+type ScannedOutbox struct {
+	// transport is the name of the outbox.
+	Transport string `json:"transport"`
+	// waiting is the number of messages that were due and not yet published.
+	Waiting int64 `json:"waiting"`
+	// overdue is how long the oldest of those messages had been due.
+	Overdue CompactDuration `json:"overdue"`
 }
 
 // ScannedQueue describes the messages of one queue.

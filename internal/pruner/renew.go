@@ -26,6 +26,8 @@ type Renewal struct {
 	// ScanUndeclared is called after Scan, for the queue tables that are not among the sources that Scan
 	// has read, like queuescan.ScanOtherTables. It may be nil.
 	ScanUndeclared func(ctx context.Context, read []string, visit func(queuescan.Message) error) ([]dsn.Source, error)
+	// ReadOutboxes is called after the scans, like queuescan.ReadOutboxes. Its result is only reported. It may be nil.
+	ReadOutboxes func(ctx context.Context) []queuescan.Outbox
 	// Policy turns complete scans into a safe cutoff.
 	Policy redelivery.RenewalPolicy
 	// Scope identifies the scanned queues and the covered transports. It must equal
@@ -62,6 +64,8 @@ type ScanReport struct {
 	QueuesChanged bool `json:"queuesChanged,omitempty"`
 	// Queues are the scanned queues, oldest message first.
 	Queues []queuescan.Queue `json:"queues,omitempty"`
+	// Outboxes are the outboxes that could be read, most overdue first.
+	Outboxes []queuescan.Outbox `json:"outboxes,omitempty"`
 }
 
 // scanOutcome says what a scan means for the lease.
@@ -84,8 +88,9 @@ type renewer struct {
 	start   time.Time // the database's clock before the scan
 	batcher *renewalBatcher
 
-	sources []dsn.Source // the tables and streams that were read completely
-	queues  queuescan.Summary
+	sources  []dsn.Source // the tables and streams that were read completely
+	queues   queuescan.Summary
+	outboxes []queuescan.Outbox
 
 	// Each of these errors makes the scan fail.
 	scanErr   error // a queue could not be read
@@ -179,6 +184,9 @@ func (n *renewer) scan(ctx context.Context) {
 		return
 	}
 	n.updateErr = n.batcher.flush(ctx)
+	if read := n.options.Renewal.ReadOutboxes; read != nil {
+		n.outboxes = read(reading)
+	}
 }
 
 // scanDeclared reads the queues that the spec declares.
@@ -302,7 +310,9 @@ func (n *renewer) outcome() (outcome scanOutcome, problem string) {
 }
 
 func (n *renewer) scanReport(outcome scanOutcome, problem string) *ScanReport {
-	report := &ScanReport{RecordsRenewed: n.batcher.renewed, Problem: problem, Queues: n.queues.Queues(n.sources)}
+	report := &ScanReport{
+		RecordsRenewed: n.batcher.renewed, Problem: problem, Queues: n.queues.Queues(n.sources), Outboxes: n.outboxes,
+	}
 	if outcome != scanPartlyUnreadable {
 		return report
 	}

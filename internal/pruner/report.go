@@ -150,9 +150,14 @@ func boundScan(full *ScanReport) *ScanReport {
 		if encoded, _ := json.Marshal(scan); len(encoded) <= 1500 { // Report.JSON returns any encoding error
 			return &scan
 		}
-		if len(scan.Queues) > 0 {
+		// An alert depends on the outboxes, so the queues and the end of a long problem are dropped first.
+		const shortProblem = 500
+		switch {
+		case len(scan.Queues) > 0:
 			scan.Queues = scan.Queues[:len(scan.Queues)*3/4]
-		} else {
+		case len(scan.Outboxes) > 1 && len(scan.Problem) <= shortProblem:
+			scan.Outboxes = scan.Outboxes[:len(scan.Outboxes)-1]
+		default:
 			scan.Problem = truncateText(scan.Problem, len(scan.Problem)/2)
 		}
 	}

@@ -1297,6 +1297,32 @@ spec:
                               or stream, or else the row and the queue of the first
                               such message.
                             type: string
+                          outboxes:
+                            description: outboxes are the outboxes that the run could
+                              read, most overdue first.
+                            items:
+                              description: ScannedOutbox describes an outbox at the
+                                time of the scan.
+                              properties:
+                                overdue:
+                                  description: overdue is how long the oldest of those
+                                    messages had been due.
+                                  type: string
+                                transport:
+                                  description: transport is the name of the outbox.
+                                  type: string
+                                waiting:
+                                  description: waiting is the number of messages that
+                                    were due and not yet published.
+                                  format: int64
+                                  type: integer
+                              required:
+                              - overdue
+                              - transport
+                              - waiting
+                              type: object
+                            type: array
+                            x-kubernetes-list-type: atomic
                           problem:
                             description: problem explains why the scan is incomplete.
                             type: string
@@ -1440,7 +1466,7 @@ spec:
                   pruneAfter:
                     description: |-
                       pruneAfter is the age at which the operator deletes records: the longest of period, the required
-                      and previous retention, a backlog and the leases.
+                      and previous retention, and the leases.
                     type: string
                   required:
                     description: |-
@@ -1547,9 +1573,8 @@ spec:
                         messages.
                       type: boolean
                     lastRecord:
-                      description: |-
-                        lastRecord is the time of the transport's newest record, accurate to an hour. For amqp, it does
-                        not advance until a backlog caused by stalled workers has drained.
+                      description: lastRecord is the time of the transport's newest
+                        record, accurate to an hour.
                       format: date-time
                       type: string
                     name:
@@ -1569,7 +1594,7 @@ spec:
               warningReason:
                 description: |-
                   warningReason is the WARNING column of kubectl get: the reason of the first warning. Without one, it is
-                  UncoveredRecords if a transport that the spec lacks has recent records, or else ProbeFailed if a probe fails.
+                  UncoveredRecords if a transport that the spec lacks has recent records.
                 type: string
               warnings:
                 description: |-

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"sort"
 	"strconv"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 
@@ -41,7 +42,7 @@ func scanStream(ctx context.Context, target Target, details bool, visit func(Mes
 	}
 	next, err := scanEntries(ctx, client, stream, "-", visitEntry)
 	if err == nil {
-		err = scanDelayed(ctx, client, delayed, visitEntry)
+		err = scanDelayed(ctx, client, delayed, func(member string, _ time.Time) error { return visitEntry("(delayed)", member) })
 	}
 	if err == nil {
 		_, err = scanEntries(ctx, client, stream, next, visitEntry)
@@ -132,24 +133,32 @@ func findOversized(ctx context.Context, client redis.UniversalClient, stream, st
 }
 
 // scanDelayed pages through the sorted set of delayed messages from its end. Workers remove due
-// messages from the front, which would shift offsets counted from there and skip messages.
-func scanDelayed(ctx context.Context, client redis.UniversalClient, key string, visit entryVisitor) error {
+// messages from the front, which would shift offsets counted from there and skip messages. The due
+// time is zero for a message that is too large to read.
+func scanDelayed(
+	ctx context.Context, client redis.UniversalClient, key string, visit func(member string, due time.Time) error,
+) error {
 	pages := &pager{}
 	for start := int64(0); ; {
 		page := pages.next()
-		members, err := client.ZRevRange(ctx, key, start, start+page-1).Result()
+		members, err := client.ZRevRangeWithScores(ctx, key, start, start+page-1).Result()
 		if pages.shrink(err) {
 			continue
 		}
 		if pages.skip(err) {
-			members = []string{""}
+			members = []redis.Z{{}}
 			err = nil
 		}
 		if err != nil {
 			return err
 		}
-		for _, member := range members {
-			if err = visit("(delayed)", member); err != nil {
+		for _, scored := range members {
+			member, _ := scored.Member.(string)
+			var due time.Time
+			if scored.Score > 0 { // Symfony's score is in Unix milliseconds.
+				due = time.UnixMilli(int64(min(scored.Score, maxEntryTime)))
+			}
+			if err = visit(member, due); err != nil {
 				return err
 			}
 			pages.largest = max(pages.largest, len(member))

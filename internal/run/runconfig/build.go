@@ -46,6 +46,7 @@ func ForPrune(d *policy.Decision) Config {
 	prune.MaxDuration = pruning.MaxDuration.Duration
 	prune.ExcludedTables, prune.WorkTables = policy.DoctrineTables(&d.Spec, d.SchemaName)
 	prune.FailureQueues = policy.FailureQueues(&d.Spec)
+	prune.Outboxes = scannedOutboxes(&d.Spec)
 	prune.NamedTables = policy.NamedTables(&d.Spec)
 	for i := range d.Spec.Transports {
 		if t := &d.Spec.Transports[i]; !t.BatchHandlers && slices.Contains(prune.Transports, string(t.Name)) {

@@ -72,6 +72,8 @@ type Prune struct {
 	Recorded []string `json:"recorded,omitempty"`
 	// FailureQueues names the Queues that hold only failed messages. See policy.FailureQueues.
 	FailureQueues []string `json:"failureQueues,omitempty"`
+	// Outboxes are the Queues whose overdue messages are reported.
+	Outboxes []Outbox `json:"outboxes,omitempty"`
 	// After Queues, the other queue tables of the inbox's schema are scanned. See policy.DoctrineTables.
 	ExcludedTables []string `json:"excludedTables,omitempty"`
 	WorkTables     []string `json:"workTables,omitempty"`

@@ -70,6 +70,9 @@ func prunerOptions(config runconfig.Config, env runconfig.Connections, missingTa
 				sources, err := queuescan.Scan(ctx, targets, visit)
 				return sources, cmp.Or(unresolved, err)
 			},
+			ReadOutboxes: func(ctx context.Context) []queuescan.Outbox {
+				return queuescan.ReadOutboxes(ctx, outboxTargets(config, env))
+			},
 			ScanUndeclared: func(ctx context.Context, read []string, visit func(queuescan.Message) error) ([]dsn.Source, error) {
 				inbox, err := env.Target(runconfig.InboxQueue, config.Table.Schema)
 				if err != nil {
@@ -104,6 +107,20 @@ func ScanTargets(
 		targets = append(targets, target)
 	}
 	return targets, firstErr
+}
+
+// outboxTargets returns the outboxes among ScanTargets.
+func outboxTargets(config runconfig.Config, env runconfig.Connections) []queuescan.OutboxTarget {
+	targets, _ := ScanTargets(config, env, pruneLimits()) // The scan has reported the error.
+	var outboxes []queuescan.OutboxTarget
+	for _, target := range targets {
+		for _, outbox := range config.Prune.Outboxes {
+			if outbox.Transport == target.Transport {
+				outboxes = append(outboxes, queuescan.OutboxTarget{Target: target, SharesTable: outbox.SharesTable})
+			}
+		}
+	}
+	return outboxes
 }
 
 func failed(err error) pruner.Report {

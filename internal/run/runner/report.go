@@ -134,5 +134,9 @@ func ScanResult(report *pruner.ScanReport) *v1alpha1.ScanResult {
 		}
 		result.Queues = append(result.Queues, queue)
 	}
+	for _, o := range report.Outboxes {
+		overdue := v1alpha1.CompactDuration{Duration: time.Duration(o.OverdueSeconds) * time.Second}
+		result.Outboxes = append(result.Outboxes, v1alpha1.ScannedOutbox{Transport: o.Transport, Waiting: o.Waiting, Overdue: overdue})
+	}
 	return result
 }
