@@ -22,7 +22,7 @@ func (r *Reconciler) publishMetrics(s *scope, d *policy.Decision) {
 	r.Metrics.Set(d.Namespace, d.Name, snapshot)
 }
 
-// snapshotOf builds the metric values from the status, the table history and the probes.
+// snapshotOf builds the metric values from the status and the table history.
 func snapshotOf(d *policy.Decision, now time.Time) *metrics.Snapshot {
 	inbox := d.MessagingInbox
 	status := &d.Status
@@ -109,30 +109,26 @@ func tableSnapshot(table *v1alpha1.TableStatus, history *lossdetect.History) *me
 }
 
 func transportSnapshots(inbox *v1alpha1.MessagingInbox, now time.Time) []metrics.Transport {
-	outboxes := map[v1alpha1.TransportName]bool{}
 	failures := map[v1alpha1.TransportName]bool{}
-	maxAges := map[v1alpha1.TransportName]*time.Duration{}
 	for i := range inbox.Spec.Transports {
-		declared := &inbox.Spec.Transports[i]
-		outboxes[declared.Outbox] = true
-		failures[declared.FailureTransport] = true
-		if _, longest := policy.DeclaredMaxAge(declared); longest != nil {
-			maxAges[declared.Name] = &longest.Duration.Duration
-		}
+		failures[inbox.Spec.Transports[i].FailureTransport] = true
 	}
-	oldestScanned := oldestScannedMessages(&inbox.Spec, lastScanResult(&inbox.Status))
+	scan := cmp.Or(lastScanResult(&inbox.Status), &v1alpha1.ScanResult{})
+	oldestScanned := oldestScannedMessages(&inbox.Spec, scan)
 	snapshots := make([]metrics.Transport, 0, len(inbox.Status.Transports))
 	for i := range inbox.Status.Transports {
 		status := &inbox.Status.Transports[i]
 		name := v1alpha1.TransportName(status.Name)
-		snapshot := metrics.Transport{
-			Name: status.Name, Window: duration(status.Window),
-			Outbox: outboxes[name], Failure: failures[name], MaxAge: maxAges[name],
+		snapshot := metrics.Transport{Name: status.Name, Window: duration(status.Window)}
+		if oldest := oldestScanned[name]; oldest != nil && failures[name] {
+			snapshot.OldestFailedAge = new(max(0, now.Sub(oldest.Time)))
 		}
-		oldest, scanned := oldestScanned[name]
-		snapshot.Scanned = scanned
-		if oldest != nil {
-			snapshot.OldestAge = new(max(0, now.Sub(oldest.Time)))
+		// An outbox's age must not grow between scans, because the relay has probably published the message.
+		for _, outbox := range scan.Outboxes {
+			if outbox.Transport == status.Name {
+				snapshot.OutboxWaiting = new(outbox.Waiting)
+				snapshot.OutboxOverdue = new(outbox.Overdue.Duration)
+			}
 		}
 		snapshots = append(snapshots, snapshot)
 	}
@@ -152,7 +148,7 @@ func oldestScannedMessages(
 	}
 	byQueue := map[string]*metav1.Time{}
 	var unowned *metav1.Time
-	for _, queue := range cmp.Or(scan, &v1alpha1.ScanResult{}).Queues { // oldest first
+	for _, queue := range scan.Queues { // oldest first
 		byQueue[queue.Queue] = cmp.Or(byQueue[queue.Queue], queue.OldestMessage)
 		if !owned[queue.Queue] {
 			unowned = cmp.Or(unowned, queue.OldestMessage)
@@ -161,7 +157,8 @@ func oldestScannedMessages(
 	oldest := map[v1alpha1.TransportName]*metav1.Time{}
 	for _, t := range policy.ScannedTransports(spec) {
 		oldest[t.Name] = byQueue[scannedQueueName(t)]
-		if t.Type == v1alpha1.TransportDoctrine {
+		namesQueue := t.Queue != nil && t.Queue.Name != ""
+		if t.Type == v1alpha1.TransportDoctrine && !namesQueue {
 			oldest[t.Name] = cmp.Or(oldest[t.Name], unowned)
 		}
 	}

@@ -10,46 +10,8 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/manifest"
 	"github.com/messaginginbox/operator/internal/policy"
-	"github.com/messaginginbox/operator/internal/telemetry/metrics"
 	"github.com/messaginginbox/operator/test/support/must"
 )
-
-func TestAddProbe_UsesOnlyLatestResult(t *testing.T) {
-	now := time.Now().Add(-4 * time.Minute) // The time since the probe is not part of the age.
-	entered := now.Add(-90 * time.Second)
-	seen := &queuestate.Observation{Pending: 3, Stuck: 1, Oldest: &entered}
-	for name, test := range map[string]struct {
-		result   queuestate.Result
-		observed string
-		pending  int64 // -1: no series
-		oldest   time.Duration
-	}{
-		"not probed yet":        {queuestate.Result{}, "unknown", -1, -1},
-		"successful probe":      {queuestate.Result{At: now, Seen: seen}, "yes", 3, 90 * time.Second},
-		"empty transport":       {queuestate.Result{At: now, Seen: &queuestate.Observation{}}, "yes", 0, 0},
-		"failed probe":          {queuestate.Result{At: now, Failure: &queuescan.Failure{}}, "no", -1, -1},
-		"failure after success": {queuestate.Result{At: now, Seen: seen, Failure: &queuescan.Failure{}}, "no", -1, -1},
-		"missing Secret":        {queuestate.Result{Failure: &queuescan.Failure{}}, "no", -1, -1},
-	} {
-		t.Run(name, func(t *testing.T) {
-			var snapshot metrics.Transport
-			addProbe(&snapshot, test.result)
-			observed, pending, oldest := "unknown", int64(-1), time.Duration(-1)
-			if snapshot.Observed != nil {
-				observed = map[bool]string{true: "yes", false: "no"}[*snapshot.Observed]
-			}
-			if snapshot.Pending != nil {
-				pending = *snapshot.Pending
-			}
-			if snapshot.OldestAge != nil {
-				oldest = *snapshot.OldestAge
-			}
-			if observed != test.observed || pending != test.pending || oldest != test.oldest {
-				t.Errorf("observed %s, %d pending, oldest %s", observed, pending, oldest)
-			}
-		})
-	}
-}
 
 // The InboxPruningBehind alert compares the oldest record with this cutoff, even after the
 // retention is shortened.
@@ -100,14 +62,15 @@ spec:
   - {name: failed, type: doctrine, inbox: false, redelivery: {maxAge: 48h}}`
 	now := time.Now()
 	for name, test := range map[string]struct {
-		queues  []string // their oldest messages are 40, 39, ... days old
-		observe *v1alpha1.QueueSpec
-		want    time.Duration // -1: no series
+		queues []string // their oldest messages are 40, 39, ... days old
+		queue  *v1alpha1.QueueSpec
+		want   time.Duration // -1: no series
 	}{
-		"transport name":       {[]string{"other", "failed"}, nil, 39 * day},
-		"declared queue name":  {[]string{"failed", "dead"}, &v1alpha1.QueueSpec{Name: "dead"}, 39 * day},
-		"oldest unowned queue": {[]string{"orders", "default", "dead", "other"}, nil, 38 * day},
-		"work queues only":     {[]string{"orders", "default"}, nil, -1},
+		"transport name":          {[]string{"other", "failed"}, nil, 39 * day},
+		"declared queue name":     {[]string{"failed", "dead"}, &v1alpha1.QueueSpec{Name: "dead"}, 39 * day},
+		"oldest unowned queue":    {[]string{"orders", "default", "dead", "other"}, nil, 38 * day},
+		"declared queue is empty": {[]string{"other"}, &v1alpha1.QueueSpec{Name: "dead"}, -1},
+		"work queues only":        {[]string{"orders", "default"}, nil, -1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			scan := &v1alpha1.ScanResult{RecordsRenewed: 7}
@@ -116,7 +79,7 @@ spec:
 				scan.Queues = append(scan.Queues, v1alpha1.ScannedQueue{Queue: queue, OldestMessage: &oldest})
 			}
 			inbox := &v1alpha1.MessagingInbox{Spec: must.Get(manifest.Parse("inbox.yaml", []byte(document))).Or(t)[0].Spec}
-			inbox.Spec.Transports[1].Queue = test.observe
+			inbox.Spec.Transports[1].Queue = test.queue
 			inbox.Status = v1alpha1.MessagingInboxStatus{
 				Renewal: &v1alpha1.RenewalStatus{
 					LastScan: &metav1.Time{Time: now}, Deadline: &metav1.Time{Time: now.Add(day)},
@@ -127,14 +90,35 @@ spec:
 			snapshot := snapshotOf(&policy.Decision{Resource: policy.Load(inbox)}, now)
 
 			failed, renewal := snapshot.Transports[0], snapshot.Renewal
-			must.Equal(t, *cmp.Or(failed.OldestAge, new(time.Duration(-1))), test.want)
-			must.Equal(t, failed.Scanned, true)
-			must.Equal(t, *failed.MaxAge, 2*day)
+			must.Equal(t, *cmp.Or(failed.OldestFailedAge, new(time.Duration(-1))), test.want)
 			must.Equal(t, renewal.Deadline.Sub(renewal.LastScan), day)
 			must.Equal(t, *renewal.Records, 7)
 			must.Equal(t, *renewal.Interval > 0, true)
 		})
 	}
+}
+
+func TestSnapshot_ReportsOutboxesAsOfLastScan(t *testing.T) {
+	scanned := metav1.Now()
+	inbox := &v1alpha1.MessagingInbox{Status: v1alpha1.MessagingInboxStatus{
+		Transports: []v1alpha1.TransportStatus{{Name: "busy"}, {Name: "empty"}, {Name: "unread"}},
+		Pruning: &v1alpha1.PruningStatus{LastRun: &v1alpha1.PruningRun{CompletedAt: scanned, Scan: &v1alpha1.ScanResult{
+			Outboxes: []v1alpha1.ScannedOutbox{
+				{Transport: "busy", Waiting: 3, Overdue: v1alpha1.CompactDuration{Duration: 5 * time.Second}},
+				{Transport: "empty"},
+			},
+		}}},
+	}}
+
+	transports := transportSnapshots(inbox, scanned.Add(24*time.Hour))
+
+	busy, empty, unread := transports[0], transports[1], transports[2]
+	must.Equal(t, *busy.OutboxWaiting, 3)
+	must.Equal(t, *busy.OutboxOverdue, 5*time.Second)
+	must.Equal(t, *empty.OutboxWaiting, 0)
+	must.Equal(t, *empty.OutboxOverdue, 0)
+	must.Equal(t, unread.OutboxWaiting, nil)
+	must.Equal(t, unread.OutboxOverdue, nil)
 }
 
 func TestRenewalSnapshot_ExpectsScheduledPauseThatEndsBeforeDeadline(t *testing.T) {

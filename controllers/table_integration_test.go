@@ -141,7 +141,7 @@ func TestMetrics_FollowResourceLifecycle(t *testing.T) {
 	for _, want := range []string{
 		"messaginginbox_table_size_bytes", "messaginginbox_retention_required_seconds", "messaginginbox_transport_window_seconds",
 		"messaginginbox_condition_status", "messaginginbox_duplicates_and_rollbacks_total",
-		"messaginginbox_failure_max_age_seconds", "messaginginbox_pruned_rows_total",
+		"messaginginbox_pruned_rows_total",
 	} {
 		if !slices.Contains(names(), want) {
 			t.Errorf("no series of %s", want)

@@ -119,12 +119,12 @@ tests:
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrecordsatrisk
   - {alertname: InboxRecordsAtRisk, eval_time: 36m, exp_alerts: []}
 
-- name: other warnings name the current row
+- name: other warnings name the current subject
   interval: 1m
   input_series:
-  - series: messaginginbox_warning{namespace="shop",name="orders",reason="Backlog",severity="warning",subject="row 7 of transport orders",holds_deletion="false"}
+  - series: messaginginbox_warning{namespace="shop",name="orders",reason="WindowGrew",severity="warning",subject="transport mail",holds_deletion="false"}
     values: 1x9 stale
-  - series: messaginginbox_warning{namespace="shop",name="orders",reason="Backlog",severity="warning",subject="row 8 of transport orders",holds_deletion="false"}
+  - series: messaginginbox_warning{namespace="shop",name="orders",reason="WindowGrew",severity="warning",subject="transport orders",holds_deletion="false"}
     values: _x10 1x10
   - series: messaginginbox_warning{namespace="shop",name="orders",reason="UnreadableMessages",severity="warning",subject="row 3 of queue failed",holds_deletion="false"}
     values: 1x20
@@ -135,11 +135,11 @@ tests:
   - alertname: InboxWarning
     eval_time: 15m
     exp_alerts:
-    - exp_labels: {severity: warning, namespace: shop, name: orders, reason: Backlog}
+    - exp_labels: {severity: warning, namespace: shop, name: orders, reason: WindowGrew}
       exp_annotations:
-        summary: Inbox shop/orders has a warning (Backlog).
+        summary: Inbox shop/orders has a warning (WindowGrew).
         description: >-
-          The inbox has the warning Backlog for row 8 of transport orders.
+          The inbox has the warning WindowGrew for transport orders.
           For what happened and what to do, run:
           kubectl inbox status -n shop orders
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxwarning
@@ -169,14 +169,10 @@ tests:
 - name: a warning that holds deletion fires one alert
   interval: 1m
   input_series:
-  - series: messaginginbox_warning{namespace="shop",name="orders",reason="MaxAgeExceeded",severity="critical",subject="transport failed",holds_deletion="true"}
+  - series: messaginginbox_warning{namespace="shop",name="orders",reason="UnreadableMessages",severity="critical",subject="row 3 of queue failed",holds_deletion="true"}
     values: 1x90
   - series: messaginginbox_condition_status{namespace="shop",name="orders",condition="PruningHealthy"}
     values: 0x90
-  - series: messaginginbox_failure_oldest_message_age_seconds{namespace="shop",name="orders",transport="failed"}
-    values: 90000x90
-  - series: messaginginbox_failure_max_age_seconds{namespace="shop",name="orders",transport="failed"}
-    values: 86400x90
   - series: messaginginbox_warning{namespace="shop",name="billing",reason="AbandonedLease",severity="warning",subject="lease 3f2a91bc07",holds_deletion="false"}
     values: 1x90
   - series: messaginginbox_condition_status{namespace="shop",name="billing",condition="PruningHealthy"}
@@ -188,73 +184,32 @@ tests:
     - {labels: '{name="orders",alertname="InboxRecordsAtRisk"}', value: 1}
     - {labels: '{name="billing",alertname="InboxWarning"}', value: 1}
 
-- name: old and recent failed messages in unscanned queues
+# Runs end at minutes 10 and 30. The relay of orders is restarted between them.
+- name: a stopped outbox relay alerts from one scan to the next, and a slow one does not
   interval: 1m
   input_series:
-  - series: messaginginbox_failure_oldest_message_age_seconds{namespace="shop",name="young",transport="failed"}
-    values: 600+60x60
-  - series: messaginginbox_failure_max_age_seconds{namespace="shop",name="young",transport="failed"}
-    values: 86400x60
-  - series: messaginginbox_failure_oldest_message_age_seconds{namespace="shop",name="orders",transport="failed"}
-    values: 68000+60x60
-  - series: messaginginbox_failure_max_age_seconds{namespace="shop",name="orders",transport="failed"}
-    values: 86400x60
-  alert_rule_test:
-  - alertname: InboxFailedMessageOld
-    eval_time: 18m # 69080 s: just under 80% of a day
-    exp_alerts: []
-  - alertname: InboxFailedMessageOld
-    eval_time: 30m
-    exp_alerts:
-    - exp_labels: {severity: warning, namespace: shop, name: orders, transport: failed}
-      exp_annotations:
-        summary: A failed message of inbox shop/orders is near or past its maxAge.
-        description: >-
-          The oldest message of failure transport failed is 19h 23m 20s old; maxAge is 1d 0h 0m 0s.
-          Find out whether it was handled, then retry or remove it. For a Doctrine or Redis queue, inbox audit --list
-          gives a verdict. For other brokers, look at the application's data.
-        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxfailedmessageold
-
-- name: stopped, slow and healthy outbox relays
-  interval: 1m
-  input_series:
-  - series: messaginginbox_outbox_pending_messages{namespace="shop",name="late",transport="outbox"}
-    values: 7000x60
-  - series: messaginginbox_outbox_stuck_messages{namespace="shop",name="late",transport="outbox"}
-    values: 0x60
-  - series: messaginginbox_outbox_oldest_message_age_seconds{namespace="shop",name="late",transport="outbox"}
-    values: 1801x60
   - series: messaginginbox_outbox_pending_messages{namespace="shop",name="orders",transport="outbox"}
-    values: 40x60
-  - series: messaginginbox_outbox_stuck_messages{namespace="shop",name="orders",transport="outbox"}
-    values: 3x60
+    values: 0x9 7000x19 0x30
   - series: messaginginbox_outbox_oldest_message_age_seconds{namespace="shop",name="orders",transport="outbox"}
-    values: 600+60x60
-  - series: messaginginbox_outbox_pending_messages{namespace="shop",name="billing",transport="outbox"}
+    values: 0x9 1800x19 0x30
+  - series: messaginginbox_outbox_pending_messages{namespace="shop",name="slow",transport="outbox"}
     values: 40x60
-  - series: messaginginbox_outbox_stuck_messages{namespace="shop",name="billing",transport="outbox"}
-    values: 0x60
-  - series: messaginginbox_outbox_oldest_message_age_seconds{namespace="shop",name="billing",transport="outbox"}
-    values: 5x60
+  - series: messaginginbox_outbox_oldest_message_age_seconds{namespace="shop",name="slow",transport="outbox"}
+    values: 1799x60
   alert_rule_test:
+  - {alertname: InboxOutboxStuck, eval_time: 9m, exp_alerts: []}
   - alertname: InboxOutboxStuck
-    eval_time: 14m
-    exp_alerts: []
-  - alertname: InboxOutboxStuck
-    eval_time: 15m
+    eval_time: 10m
     exp_alerts:
     - exp_labels: {severity: warning, namespace: shop, name: orders, transport: outbox}
       exp_annotations:
         summary: Messages do not leave the outbox outbox of inbox shop/orders.
         description: >-
-          40 messages wait, 3 are stuck and the oldest is 25m 0s old. Check that the relay is running.
+          At the last scan, the oldest message was 30m 0s overdue (7k waiting).
+          Check that the relay is running. To scan again, run:
+          kubectl inbox prune --now -n shop orders
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxoutboxstuck
-    - exp_labels: {severity: warning, namespace: shop, name: late, transport: outbox}
-      exp_annotations:
-        summary: Messages do not leave the outbox outbox of inbox shop/late.
-        description: >-
-          7k messages wait, 0 are stuck and the oldest is 30m 1s old. Check that the relay is running.
-        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxoutboxstuck
+  - {alertname: InboxOutboxStuck, eval_time: 40m, exp_alerts: []}
 
 - name: pruning failures alert unless a critical alert covers the cause
   interval: 1m
@@ -269,7 +224,7 @@ tests:
     values: -1x90
   - series: messaginginbox_table_size_bytes{namespace="shop",name="orders"}
     values: 3221225472x90
-  - series: messaginginbox_warning{namespace="shop",name="orders",reason="Backlog",severity="warning",subject="transport orders",holds_deletion="false"}
+  - series: messaginginbox_warning{namespace="shop",name="orders",reason="WindowGrew",severity="warning",subject="transport orders",holds_deletion="false"}
     values: 1x90
   - series: messaginginbox_condition_status{namespace="shop",name="unsafe",condition="PruningHealthy"}
     values: 0x90
@@ -356,7 +311,7 @@ tests:
     values: 1x120
   - series: messaginginbox_prune_behind_since_timestamp_seconds{namespace="shop",name="held"}
     values: -604200x120
-  - series: messaginginbox_warning{namespace="shop",name="held",reason="MaxAgeExceeded",holds_deletion="true"}
+  - series: messaginginbox_warning{namespace="shop",name="held",reason="UnreadableMessages",holds_deletion="true"}
     values: 1x120
   - series: messaginginbox_prune_behind_since_timestamp_seconds{namespace="shop",name="abandoned"}
     values: -604200x120
@@ -495,32 +450,14 @@ tests:
           kubectl inbox status -n shop orders
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxtransportundeclared
 
-- name: unreachable broker and database
+- name: unreachable database
   interval: 1m
   input_series:
   - series: messaginginbox_condition_status{namespace="shop",name="up",condition="DatabaseReachable"}
     values: 1x70
-  - series: messaginginbox_transport_observed{namespace="shop",name="orders",transport="orders"}
-    values: 1x10 0x60
-  - series: messaginginbox_transport_observed{namespace="shop",name="orders",transport="failed"}
-    values: 1x70
   - series: messaginginbox_condition_status{namespace="shop",name="orders",condition="DatabaseReachable"}
     values: 1x10 0x60
   alert_rule_test:
-  - alertname: InboxProbeFails
-    eval_time: 40m
-    exp_alerts: []
-  - alertname: InboxProbeFails
-    eval_time: 41m
-    exp_alerts:
-    - exp_labels: {severity: warning, namespace: shop, name: orders, transport: orders}
-      exp_annotations:
-        summary: The operator cannot probe transport orders of inbox shop/orders.
-        description: >-
-          The operator has failed to read this transport's queue for 30 minutes, so it would not notice a backlog.
-          For the cause, run:
-          kubectl inbox status -n shop orders
-        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxprobefails
   - alertname: InboxDatabaseUnreachable
     eval_time: 25m
     exp_alerts: []
@@ -613,9 +550,9 @@ tests:
     values: 0x20
   - series: messaginginbox_schema_inspected{namespace="messaging-inbox-system",exported_namespace="billing",name="orders"}
     values: 0x20
-  - series: messaginginbox_warning{namespace="messaging-inbox-system",exported_namespace="billing",name="orders",reason="Backlog",severity="warning",subject="transport async",holds_deletion="false"}
+  - series: messaginginbox_warning{namespace="messaging-inbox-system",exported_namespace="billing",name="orders",reason="WindowGrew",severity="warning",subject="transport async",holds_deletion="false"}
     values: 1x20
-  - series: messaginginbox_warning{namespace="messaging-inbox-system",exported_namespace="shop",name="orders",reason="Backlog",severity="critical",subject="transport mail",holds_deletion="false"}
+  - series: messaginginbox_warning{namespace="messaging-inbox-system",exported_namespace="shop",name="orders",reason="WindowGrew",severity="critical",subject="transport mail",holds_deletion="false"}
     values: 1x20
   alert_rule_test:
   - alertname: InboxUnprotected
@@ -632,11 +569,11 @@ tests:
   - alertname: InboxRecordsAtRisk
     eval_time: 15m
     exp_alerts:
-    - exp_labels: {severity: critical, namespace: messaging-inbox-system, exported_namespace: shop, name: orders, reason: Backlog}
+    - exp_labels: {severity: critical, namespace: messaging-inbox-system, exported_namespace: shop, name: orders, reason: WindowGrew}
       exp_annotations:
-        summary: Messages of inbox shop/orders can be handled twice (Backlog).
+        summary: Messages of inbox shop/orders can be handled twice (WindowGrew).
         description: >-
-          The inbox has the critical warning Backlog for transport mail.
+          The inbox has the critical warning WindowGrew for transport mail.
           For what happened and what to do, run:
           kubectl inbox status -n shop orders
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrecordsatrisk
@@ -645,7 +582,7 @@ tests:
 - name: same name in two clusters
   interval: 1m
   input_series:
-  - series: messaginginbox_warning{cluster="staging",namespace="shop",name="orders",reason="Backlog",severity="warning",subject="transport async",holds_deletion="true"}
+  - series: messaginginbox_warning{cluster="staging",namespace="shop",name="orders",reason="WindowGrew",severity="warning",subject="transport async",holds_deletion="true"}
     values: 1x120
   - series: messaginginbox_warning{cluster="production",namespace="shop",name="orders",reason="WindowGrew",severity="critical",subject="transport mail",holds_deletion="false"}
     values: 1x120
@@ -898,29 +835,6 @@ tests:
           kubectl inbox status -n shop orders
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrenewalfails
 
-- name: scanned queue alerts only beyond maxAge
-  interval: 1m
-  input_series:
-  - series: messaginginbox_failure_scanned{namespace="shop",name="orders",transport="failed"}
-    values: 1x60
-  - series: messaginginbox_failure_max_age_seconds{namespace="shop",name="orders",transport="failed"}
-    values: 86400x60
-  - series: messaginginbox_failure_oldest_message_age_seconds{namespace="shop",name="orders",transport="failed"}
-    values: 84600+60x60
-  alert_rule_test:
-  - {alertname: InboxFailedMessageOld, eval_time: 30m, exp_alerts: []}
-  - alertname: InboxFailedMessageOld
-    eval_time: 1h
-    exp_alerts:
-    - exp_labels: {severity: warning, namespace: shop, name: orders, transport: failed}
-      exp_annotations:
-        summary: A failed message of inbox shop/orders is near or past its maxAge.
-        description: >-
-          The oldest message of failure transport failed is 1d 0h 30m 0s old; maxAge is 1d 0h 0m 0s.
-          Find out whether it was handled, then retry or remove it. For a Doctrine or Redis queue, inbox audit --list
-          gives a verdict. For other brokers, look at the application's data.
-        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxfailedmessageold
-
 - name: stock setup with Symfony's garbage collection, the initial hold and a 40-day-old failed message
   interval: 1m
   input_series:
@@ -938,8 +852,6 @@ tests:
     values: 1x240
   - series: messaginginbox_condition_status{namespace="shop",name="orders",condition="RecordsRenewed"}
     values: -1 1x239
-  - series: messaginginbox_failure_scanned{namespace="shop",name="orders",transport="failed"}
-    values: 1x240
   - series: messaginginbox_failure_oldest_message_age_seconds{namespace="shop",name="orders",transport="failed"}
     values: 3456000+60x240
   - series: messaginginbox_retention_application_period_seconds{namespace="shop",name="orders"}

@@ -92,40 +92,12 @@ spec:
           For what happened and what to do, run:
           kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }}
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxwarning
-    - alert: InboxFailedMessageOld
-      # The records of a scanned queue are renewed, so it needs no early warning. Once an unscanned
-      # queue exceeds maxAge, InboxRecordsAtRisk takes over.
-      expr: |-
-        max by (cluster, namespace, exported_namespace, name, transport) (
-          messaginginbox_failure_oldest_message_age_seconds > messaginginbox_failure_max_age_seconds
-          or (messaginginbox_failure_oldest_message_age_seconds > 0.8 * messaginginbox_failure_max_age_seconds
-            unless messaginginbox_failure_scanned == 1)
-        )
-        unless on (cluster, namespace, exported_namespace, name, transport)
-          label_replace(messaginginbox_warning{reason="MaxAgeExceeded"}, "transport", "$1", "subject", "transport (.+)")
-      for: 10m
-      keep_firing_for: 10m
-      labels:
-        severity: warning
-      annotations:
-        summary: >-
-          A failed message of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} is near or past
-          its maxAge.
-        description: >-
-          The oldest message of failure transport {{ $labels.transport }} is {{ $value | humanizeDuration }} old; maxAge is
-          {{ with printf
-          `messaginginbox_failure_max_age_seconds{cluster=%q,namespace=%q,exported_namespace=%q,name=%q,transport=%q}`
-          $labels.cluster $labels.namespace $labels.exported_namespace $labels.name $labels.transport | query
-          }}{{ . | first | value | humanizeDuration }}{{ end }}.
-          Find out whether it was handled, then retry or remove it. For a Doctrine or Redis queue, inbox audit --list
-          gives a verdict. For other brokers, look at the application's data.
-        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxfailedmessageold
     - alert: InboxOutboxStuck
+      # The age changes only with a scan, so waiting would add no evidence.
       expr: |-
         max by (cluster, namespace, exported_namespace, name, transport) (
-          messaginginbox_outbox_oldest_message_age_seconds > 1800 or messaginginbox_outbox_stuck_messages > 0
+          messaginginbox_outbox_oldest_message_age_seconds >= 1800
         )
-      for: 15m
       keep_firing_for: 10m
       labels:
         severity: warning
@@ -134,19 +106,12 @@ spec:
           Messages do not leave the outbox {{ $labels.transport }} of inbox
           {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }}.
         description: >-
-          {{ with printf
+          At the last scan, the oldest message was {{ $value | humanizeDuration }} overdue{{ with printf
           `messaginginbox_outbox_pending_messages{cluster=%q,namespace=%q,exported_namespace=%q,name=%q,transport=%q}`
           $labels.cluster $labels.namespace $labels.exported_namespace $labels.name $labels.transport | query
-          }}{{ . | first | value | humanize }}{{ end }} messages wait,
-          {{ with printf
-          `messaginginbox_outbox_stuck_messages{cluster=%q,namespace=%q,exported_namespace=%q,name=%q,transport=%q}`
-          $labels.cluster $labels.namespace $labels.exported_namespace $labels.name $labels.transport | query
-          }}{{ . | first | value | humanize }}{{ end }} are stuck
-          and the oldest is {{ with printf
-          `messaginginbox_outbox_oldest_message_age_seconds{cluster=%q,namespace=%q,exported_namespace=%q,name=%q,transport=%q}`
-          $labels.cluster $labels.namespace $labels.exported_namespace $labels.name $labels.transport | query
-          }}{{ . | first | value | humanizeDuration }}{{ end }} old.
-          Check that the relay is running.
+          }} ({{ . | first | value | humanize }} waiting){{ end }}.
+          Check that the relay is running. To scan again, run:
+          kubectl inbox prune --now -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }}
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxoutboxstuck
     - alert: InboxPruningFails
       # Excludes the causes that have their own alert.
@@ -226,22 +191,6 @@ spec:
           For the transport's name, run:
           kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }}
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxtransportundeclared
-    - alert: InboxProbeFails
-      expr: |-
-        max by (cluster, namespace, exported_namespace, name, transport) (messaginginbox_transport_observed == 0)
-      for: 30m
-      keep_firing_for: 10m
-      labels:
-        severity: warning
-      annotations:
-        summary: >-
-          The operator cannot probe transport {{ $labels.transport }} of inbox
-          {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }}.
-        description: >-
-          The operator has failed to read this transport's queue for 30 minutes, so it would not notice a backlog.
-          For the cause, run:
-          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }}
-        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxprobefails
     - alert: InboxDatabaseUnreachable
       expr: |-
         max by (cluster, namespace, exported_namespace, name, condition) (

@@ -49,7 +49,7 @@ var resourceMetrics = []metric[Snapshot]{
 		"Time since which the table has had recent records of a transport that is in neither spec.transports nor another resource's lease."},
 
 	{"retention_prune_after_seconds", func(s *Snapshot) *float64 { return seconds(s.PruneAfter) },
-		"Age at which the operator prunes: the longest of the period, the required and previous retention, a backlog and the leases."},
+		"Age at which the operator prunes: the longest of the period, the required and previous retention, and the leases."},
 	{"retention_application_period_seconds", func(s *Snapshot) *float64 { return secondsOrInf(s.ApplicationPeriod) },
 		"Age at which Symfony deletes records, or +Inf if it never does."},
 	{"retention_required_seconds", func(s *Snapshot) *float64 { return secondsOrInf(s.Required) },
@@ -86,15 +86,12 @@ var resourceMetrics = []metric[Snapshot]{
 var transportMetrics = []metric[Transport]{
 	{"transport_window_seconds", func(t *Transport) *float64 { return secondsOrInf(t.Window) },
 		"Redelivery window of the transport, or +Inf if it is unbounded."},
-	{"outbox_oldest_message_age_seconds", func(t *Transport) *float64 { return when(t.Outbox, seconds(t.OldestAge)) },
-		"Age of the oldest message that the last scan found in an outbox."},
-
-	{"failure_oldest_message_age_seconds", func(t *Transport) *float64 { return when(t.Failure, seconds(t.OldestAge)) },
-		"Age of the oldest message that the last scan found in a failure transport."},
-	{"failure_max_age_seconds", func(t *Transport) *float64 { return when(t.Failure, seconds(t.MaxAge)) },
-		"The longer of a failure transport's declared window and maxAge."},
-	{"failure_scanned", func(t *Transport) *float64 { return when(t.Failure, boolean(&t.Scanned)) },
-		"Whether a failure transport is scanned for renewal."},
+	{"outbox_pending_messages", func(t *Transport) *float64 { return count(t.OutboxWaiting) },
+		"Messages of an outbox that were due and not yet published at the last scan."},
+	{"outbox_oldest_message_age_seconds", func(t *Transport) *float64 { return seconds(t.OutboxOverdue) },
+		"How long the oldest message of an outbox had been due at the last scan. Does not grow between scans."},
+	{"failure_oldest_message_age_seconds", func(t *Transport) *float64 { return seconds(t.OldestFailedAge) },
+		"Age of the oldest message that the last scan found in a failure transport. Absent if the queue is empty or not scanned."},
 }
 
 // conditionMetrics have one series per condition.
@@ -107,13 +104,6 @@ var conditionMetrics = []metric[float64]{
 var warningMetrics = []metric[Warning]{
 	{"warning", func(*Warning) *float64 { return new(1.0) },
 		"1 for each entry of status.warnings. The severity is critical or warning."},
-}
-
-func when(applies bool, value *float64) *float64 {
-	if !applies {
-		return nil
-	}
-	return value
 }
 
 func count(n *int64) *float64 {

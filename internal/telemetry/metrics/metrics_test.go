@@ -35,21 +35,15 @@ func fullSnapshot() *Snapshot {
 		},
 		Warnings: []Warning{
 			{Reason: "RecordsLost", Critical: true},
-			{Reason: "Backlog", Subject: "row 7 of transport orders", HoldsDeletion: true},
+			{Reason: "UnreadableMessages", Subject: "row 7 of queue failed", HoldsDeletion: true},
 		},
 		Pruning: Pruning{RowsDeleted: 77, LastDuration: new(1500 * time.Millisecond), LastEnd: at,
 			NextRun: at.Add(time.Minute), LastCutoff: at.Add(-194 * time.Hour), LastComplete: new(true), BehindSince: at},
 		Conditions: map[string]float64{"Ready": 1, "RetentionSafe": 1, "PruningHealthy": 0, "CoverageComplete": -1},
 		Transports: []Transport{
-			{Name: "orders", Window: new(30 * time.Hour), Observed: new(true),
-				Pending: new(int64(11)), Stuck: new(int64(14)),
-				OldestAge: new(time.Minute)},
-			{Name: "db_outbox", Outbox: true, Observed: new(false),
-				Pending: new(int64(21)), Stuck: new(int64(24)),
-				OldestAge: new(2 * time.Minute)},
-			{Name: "failed", Failure: true, Scanned: true, MaxAge: new(336 * time.Hour),
-				Pending:   new(int64(31)),
-				OldestAge: new(3 * time.Minute)},
+			{Name: "orders", Window: new(30 * time.Hour)},
+			{Name: "db_outbox", OutboxWaiting: new(int64(21)), OutboxOverdue: new(2 * time.Minute)},
+			{Name: "failed", OldestFailedAge: new(3 * time.Minute)},
 		},
 	}
 }

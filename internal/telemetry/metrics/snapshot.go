@@ -54,13 +54,12 @@ type Transport struct {
 	Name string
 	// Window is the redelivery window, or nil if it is unbounded.
 	Window *time.Duration
-	// Outbox and Failure report whether this is an outbox or a failure transport. Scanned reports
-	// whether its queue is scanned to renew the records of waiting messages.
-	Outbox, Failure, Scanned bool
-	// MaxAge is the declared maximum age of a message in a failure transport.
-	MaxAge *time.Duration
-	// OldestAge is the age of the oldest waiting message.
-	OldestAge *time.Duration
+	// OldestFailedAge is the present age of the oldest message that the last scan found in a failure transport.
+	OldestFailedAge *time.Duration
+	// OutboxWaiting is the number of an outbox's messages that were due at the last scan.
+	OutboxWaiting *int64
+	// OutboxOverdue is how long the oldest of those messages had been due at that scan.
+	OutboxOverdue *time.Duration
 }
 
 // Table holds the statistics of the inbox table.
