@@ -89,7 +89,7 @@ func trimForCache(object any) (any, error) {
 }
 
 // keepIndexed reduces a cached resource to the fields that the index and the watch use: its
-// Secret references and two annotations. Decisions use the full resource from the API server.
+// database's Secret references and two annotations. Decisions use the full resource from the API server.
 func keepIndexed(inbox *v1alpha1.MessagingInbox) {
 	inbox.Labels = nil
 	inbox.OwnerReferences = nil

@@ -28,21 +28,20 @@ func TestCache_DropsSecretData(t *testing.T) {
 	}
 }
 
-// The index finds a resource by each of its Secrets.
+// The index finds a resource by each Secret of its database. Only runs read the Secret of a queue.
 func TestCache_KeepsIndexedFields(t *testing.T) {
 	inbox := &v1alpha1.MessagingInbox{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "orders", UID: "1", Generation: 3}}
 	inbox.Spec.Database.SecretRef.Name = "database"
+	inbox.Spec.Database.PruningSecretRef = &v1alpha1.SecretKeyReference{Name: "pruning"}
 	inbox.Spec.Transports = []v1alpha1.Transport{
-		{Name: "mails"},
-		{Name: "orders", Queue: &v1alpha1.QueueSpec{SecretRef: &v1alpha1.SecretKeyReference{Name: "broker"}}},
+		{Name: "failed", Queue: &v1alpha1.QueueSpec{SecretRef: &v1alpha1.SecretKeyReference{Name: "redis"}}},
 	}
 	inbox.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionReady}}
-	secrets := secretsOf(inbox)
 	trim(t, inbox)
-	if !slices.Equal(secretsOf(inbox), secrets) || len(secrets) != 2 {
-		t.Errorf("index keys changed from %q to %q", secrets, secretsOf(inbox))
+	if got, want := secretsOf(inbox), []string{"database", "pruning"}; !slices.Equal(got, want) {
+		t.Errorf("index keys = %q, want %q", got, want)
 	}
-	if inbox.Generation != 3 || inbox.UID != "1" || len(inbox.Spec.Transports) != 1 || inbox.Status.Conditions != nil {
+	if inbox.Generation != 3 || inbox.UID != "1" || inbox.Spec.Transports != nil || inbox.Status.Conditions != nil {
 		t.Errorf("unexpected cached resource: %+v", inbox)
 	}
 }

@@ -20,7 +20,6 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/controllers/jobs"
-	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
@@ -109,19 +108,6 @@ func (s *harness) advance(t *testing.T, by time.Duration) {
 	t.Helper()
 	s.now = s.now.Add(by)
 	s.step(t)
-}
-
-// probe replaces the results of the observed transports with current ones. The next step reports them.
-func (s *harness) probe(t *testing.T) {
-	t.Helper()
-	if !slices.ContainsFunc(s.inbox.Spec.Transports, func(t v1alpha1.Transport) bool { return t.Queue != nil }) {
-		return
-	}
-	now, probed := s.now, make(chan string, 1)
-	s.observer = queuescan.NewObserver(observeInterval, func() time.Time { return now }, func(owner string) { probed <- owner })
-	t.Cleanup(s.observer.Close)
-	s.step(t) // starts the probe
-	<-probed
 }
 
 // mustBe asserts a condition's status and reason, and that its message contains all given substrings.

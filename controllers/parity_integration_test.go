@@ -36,7 +36,7 @@ func awaitParity(
 ) *v1alpha1.MessagingInbox {
 	t.Helper()
 	var reconciled, checked *v1alpha1.MessagingInbox
-	// The controller probes in the background, so its other conditions can lag behind.
+	// The controller's other conditions can lag behind by a reconcile.
 	if !wait.Within(time.Minute, time.Second, func() bool {
 		reconciled = await(t, inbox, conditionType, status, reason, wantText...)
 		checked = runCheck(t, reconciled)
@@ -100,7 +100,7 @@ func runCheck(t *testing.T, inbox *v1alpha1.MessagingInbox) *v1alpha1.MessagingI
 	database := spec.Database
 	exportAll(runconfig.DatabasePrefix, &database.SecretRef, database.CASecretRef, database.ClientCertificateSecretRef)
 	for _, q := range runconfig.Queues(spec) {
-		exportAll(q.EnvPrefix, q.Queue.SecretRef, q.Queue.CASecretRef, q.Queue.ClientCertificateSecretRef)
+		exportAll(q.EnvPrefix, q.Spec.SecretRef, q.Spec.CASecretRef, q.Spec.ClientCertificateSecretRef)
 	}
 	return standalone.Manifests(t.Context(), []*v1alpha1.MessagingInbox{inbox}, env)[0].MessagingInbox
 }
@@ -135,7 +135,7 @@ func TestParity_Renewal(t *testing.T) {
 		"old message without maxAge": {"", "", []string{ready, pending}},
 		"beyond maxAge":              {maxAge, "", []string{ready, pending}},
 		"renewal off":                {"scan: false", "", []string{"Ready=False/Unbounded"}},
-		"renewal off, beyond maxAge": {"scan: false, " + maxAge, "", []string{ready, "RecordsProtected=False/MaxAgeExceeded"}},
+		"renewal off, beyond maxAge": {"scan: false, " + maxAge, "", []string{ready, "RecordsProtected=True/Succeeded"}},
 		"role without UPDATE": {
 			"", "REVOKE UPDATE ON messenger_inbox FROM {role}", []string{"Ready=False/PermissionDenied"},
 		},

@@ -21,8 +21,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/controllers/jobs"
-	"github.com/messaginginbox/operator/internal/broker/queuescan"
-	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/test/support/apiserver"
@@ -35,24 +33,31 @@ import (
 // anotherPassword is set on the servers to make the resource's password invalid.
 const anotherPassword = "another-0-Word"
 
-// passwordSpec uses password authentication for every connection.
+// passwordSpec uses password authentication for every database role.
 const passwordSpec = `
   database: {secretRef: {name: database}, pruningSecretRef: {name: database}, ` +
 	`migrationSecretRef: {name: database}, handlerSecretRefs: [{name: database}]}
   pruning: {schedule: '* * * * *'}
   businessKeys: [{table: payments, columns: [id]}]
   transports:
-  - {name: orders, type: redis, queue: {secretRef: {name: redis}, queue: orders, group: workers}}
-  - {name: late, type: redis, queue: {secretRef: {name: sentinels}}}
-  - {name: mail, type: amqp, failureTransport: failed, queue: {secretRef: {name: rabbitmq}, queue: letters}}
-  - {name: failed, type: doctrine, inbox: false, scan: false, redelivery: {maxAge: 72h}, queue: {secretRef: {name: database}}}
+  - {name: orders, type: amqp}
   - {name: unscanned, type: doctrine, inbox: false, scan: false, queue: {table: messenger_messages}}`
 
-// servers holds real PostgreSQL, Redis, Redis Sentinel and RabbitMQ servers.
+// queuePasswordSpec uses password authentication for every kind of scanned queue.
+const queuePasswordSpec = `
+  pruning: {schedule: '* * * * *'}
+  transports:
+  - {name: orders, type: amqp, failureTransport: parked}
+  - {name: late, type: amqp, failureTransport: replicated}
+  - {name: mail, type: amqp, failureTransport: failed}
+  - {name: parked, type: redis, inbox: false, queue: {secretRef: {name: redis}, name: parked}}
+  - {name: replicated, type: redis, inbox: false, queue: {secretRef: {name: sentinels}}}
+  - {name: failed, type: doctrine, inbox: false, queue: {secretRef: {name: failed}}}`
+
+// servers holds real Redis and Redis Sentinel servers.
 type servers struct {
 	redis        *redis.Client
 	sentinel     *brokers.RedisSentinel
-	rabbit       *brokers.RabbitMQ
 	redisAddress string
 }
 
@@ -71,14 +76,12 @@ func startServers(t *testing.T) *servers {
 	w := &servers{
 		redis: broker.Client(), redisAddress: broker.Address(),
 		sentinel: brokers.RunRedisSentinel(t, brokers.SentinelOptions{Password: anotherPassword}),
-		rabbit:   brokers.SharedRabbitMQ(t),
 	}
 	host, port, err := net.SplitHostPort(w.redisAddress)
 	must.Succeed(t, err)
 	must.Succeed(t, w.sentinel.Watch(t.Context(), "shop", host, port))
 	t.Cleanup(func() { _ = w.redis.Close() })
-	must.Succeed(t, w.redis.XGroupCreateMkStream(t.Context(), "orders", "workers", "0").Err())
-	w.rabbit.Manage(t, "queues/%2F/letters", `{"durable": true}`)
+	must.Succeed(t, w.redis.XGroupCreateMkStream(t.Context(), "parked", "symfony", "0").Err())
 	return w
 }
 
@@ -106,8 +109,6 @@ func (w *account) setPassword(t *testing.T, password string) {
 		))
 	must.Succeed(t, w.redis.ACLSetUser(t.Context(), w.role.Name, "reset", "on", ">"+password, "~*", "+@all").Err())
 	must.Succeed(t, w.sentinel.SetUser(t.Context(), w.role.Name, "on", ">"+password, "+@all"))
-	w.rabbit.Manage(t, "users/"+w.role.Name, fmt.Sprintf(`{"password": %q, "tags": "monitoring"}`, password))
-	w.rabbit.Manage(t, "permissions/%2F/"+w.role.Name, `{"configure": ".*", "write": ".*", "read": ".*"}`)
 }
 
 // putSecrets writes the resource's Secrets.
@@ -118,11 +119,11 @@ func (w *account) putSecrets(t *testing.T, namespace, password string) {
 		return map[string]string{"url": editURL(raw, func(u *url.URL) { u.User = role })}
 	}
 	putSecretValues(t, namespace, "database", login(w.target))
+	putSecretValues(t, namespace, "failed", login(w.target))
 	putSecretValues(t, namespace, "redis", login("redis://"+w.redisAddress))
-	sentinelSecret := login("redis://" + w.sentinel.Address() + "/orders/workers?sentinel=shop")
+	sentinelSecret := login("redis://" + w.sentinel.Address() + "/parked?sentinel=shop")
 	sentinelSecret["sentinel-username"], sentinelSecret["sentinel-password"] = w.role.Name, password
 	putSecretValues(t, namespace, "sentinels", sentinelSecret)
-	putSecretValues(t, namespace, "rabbitmq", login(w.rabbit.ManagementURL()))
 }
 
 // transcript records all of the operator's output for a resource.
@@ -160,29 +161,9 @@ func normalized(text string) string {
 	return text
 }
 
-// sample reconciles, waits for the broker probes and records the output.
+// sample reconciles and records the output.
 func (w *transcript) sample(t *testing.T) {
 	t.Helper()
-	w.observer = queuescan.NewObserver(time.Hour, time.Now, func(string) {})
-	defer func() { w.observer.Close() }()
-	w.reconcileOnce(t)
-	deadline := time.Now().Add(waitTimeout)
-	for key := client.ObjectKeyFromObject(w.inbox).String(); ; time.Sleep(20 * time.Millisecond) {
-		sample := w.newScope(t.Context(), w.inbox)
-		must.Equal(t, w.connect(t.Context(), sample), true, "admitted")
-		w.observeTransports(t.Context(), sample)
-		sample.disconnect()
-		if observations := sample.evaluate().Observations; observations.Complete() {
-			if !overloaded(observations) {
-				break
-			}
-			w.observer.Close()
-			w.observer = queuescan.NewObserver(time.Hour, time.Now, func(string) {})
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("timed out waiting for the probes of %s", key)
-		}
-	}
 	w.reconcileOnce(t)
 	w.reconcileOnce(t)
 	for _, condition := range w.inbox.Status.Conditions {
@@ -192,17 +173,6 @@ func (w *transcript) sample(t *testing.T) {
 	w.record("transports", string(encoded))
 	encoded = must.Get(json.Marshal(w.inbox.Status.Pruning.LastRun)).Or(t)
 	w.record("last run", string(encoded))
-}
-
-// overloaded reports whether a broker returned a status such as 500, as RabbitMQ does on a busy
-// machine.
-func overloaded(observations policy.Observations) bool {
-	for _, result := range observations.Results {
-		if result.Failure != nil && result.Failure.Reason == queuescan.ReasonUnexpectedError {
-			return true
-		}
-	}
-	return false
 }
 
 func (w *transcript) reconcileOnce(t *testing.T) {
@@ -258,6 +228,39 @@ func (w *transcript) report(t *testing.T, encode func() ([]byte, error), succeed
 			apiserver.FinishJob(t, kube, &list[i], map[bool]int32{true: 0, false: 1}[succeeded], string(encoded))
 		}
 	}
+}
+
+// runScanStates executes runs that scan the queues, while one server after the other refuses the login.
+func (w *transcript) runScanStates(t *testing.T, password string) []string {
+	t.Helper()
+	user := w.account.role.Name
+	for _, state := range []struct {
+		name  string
+		begin func()
+	}{
+		{"connected", func() {}},
+		{"the sentinel refuses", func() {
+			must.Succeed(t, w.account.sentinel.SetUser(t.Context(), user, "resetpass", ">"+anotherPassword))
+		}},
+		{"Redis refuses", func() {
+			must.Succeed(t, w.account.redis.ACLSetUser(t.Context(), user, "resetpass", ">"+anotherPassword).Err())
+		}},
+		{"the queue's database refuses", func() {
+			putSecretValues(t, w.inbox.Namespace, "failed", map[string]string{"url": pgtest.As(t, w.account.target, "nobody", password)})
+		}},
+	} {
+		w.stage = state.name
+		w.account.setPassword(t, password)
+		w.account.putSecrets(t, w.inbox.Namespace, password)
+		state.begin()
+		w.now = w.now.Add(time.Minute)
+		w.sample(t)
+		report, err := runPod(t, activeJob(t, w.jobs(t)))
+		w.record("run error", fmt.Sprint(err))
+		w.report(t, report.JSON, err == nil)
+		w.sample(t)
+	}
+	return w.lines
 }
 
 // runAllStates drives the operator through its states and returns the output.
@@ -318,6 +321,26 @@ func (w *transcript) resetReconciler(t *testing.T) {
 // nothing about the password.
 func TestOutput_IsIndependentOfPassword(t *testing.T) {
 	t.Parallel()
+	mustCoverStates(t, commonTranscript(t, passwordSpec, (*transcript).runAllStates),
+		"connected: condition: DatabaseReachable=True", `connected: termination message: {"result":"Done"`,
+		`a trigger refuses: termination message: {"result":"Failed"`, "LockTimeout",
+		"without privileges: condition: SchemaReady=False (PermissionDenied)",
+		"the password changes: condition: DatabaseReachable=False (AuthenticationFailed)",
+		"refused from the start: condition: DatabaseReachable=False (AuthenticationFailed)",
+		": event: Warning AuthenticationFailed")
+}
+
+func TestOutput_IsIndependentOfQueuePassword(t *testing.T) {
+	t.Parallel()
+	mustCoverStates(t, commonTranscript(t, queuePasswordSpec, (*transcript).runScanStates),
+		"connected: condition: RecordsRenewed=True",
+		"the sentinels refuse the login", "refused the user or the password", "as nobody: wrong password")
+}
+
+// commonTranscript plays the states with several passwords, asserts that the outputs are equal, and
+// returns the first.
+func commonTranscript(t *testing.T, spec string, play func(*transcript, *testing.T, string) []string) []string {
+	t.Helper()
 	// The subtests may start minutes later, and their first tick must be due.
 	servers, base := startServers(t), time.Now().Add(15*time.Minute).Truncate(time.Hour).Add(time.Hour+10*time.Second)
 	passwords := []string{"Xk29-fqLm-77-zzQ4-unusual", "a", "password"}
@@ -327,18 +350,17 @@ func TestOutput_IsIndependentOfPassword(t *testing.T) {
 			t.Run(password, func(t *testing.T) {
 				t.Parallel()
 				account := servers.newAccount(t)
-				inbox := newInbox(t, newNamespace(t), passwordSpec)
+				inbox := newInbox(t, newNamespace(t), spec)
 				w := &transcript{
 					harness: &harness{inbox: inbox, events: events.NewFakeRecorder(1000), now: base}, account: account,
 				}
 				apply(t, w.inbox)
 				w.resetReconciler(t)
-				outputs[i] = w.runAllStates(t, password)
+				outputs[i] = play(w, t, password)
 			})
 		}
 	})
 	first, firstPassword := outputs[0], passwords[0]
-	mustCoverStates(t, first)
 	for i, password := range passwords[1:] {
 		lines := outputs[i+1]
 		for _, line := range slices.DeleteFunc(slices.Clone(lines), func(line string) bool {
@@ -355,22 +377,14 @@ func TestOutput_IsIndependentOfPassword(t *testing.T) {
 			t.Errorf("the output order differs between passwords %q and %q", firstPassword, password)
 		}
 	}
+	return first
 }
 
 // mustCoverStates asserts that the transcript covers the intended states.
-func mustCoverStates(t *testing.T, lines []string) {
+func mustCoverStates(t *testing.T, lines []string, parts ...string) {
 	t.Helper()
 	all := strings.Join(lines, "\n")
-	for _, part := range []string{
-		"connected: condition: DatabaseReachable=True", "connected: condition: TransportsObserved=True",
-		`connected: termination message: {"result":"Done"`,
-		`a trigger refuses: termination message: {"result":"Failed"`, "LockTimeout",
-		"without privileges: condition: SchemaReady=False (PermissionDenied)",
-		"the password changes: condition: DatabaseReachable=False (AuthenticationFailed)",
-		"the password changes: condition: TransportsObserved=False (ProbeFailed)",
-		"refused from the start: condition: DatabaseReachable=False (AuthenticationFailed)",
-		": event: Warning AuthenticationFailed",
-	} {
+	for _, part := range parts {
 		if !strings.Contains(all, part) {
 			t.Errorf("the transcript lacks %q; the conditions are\n%s", part,
 				strings.Join(slices.DeleteFunc(slices.Clone(lines), func(line string) bool {

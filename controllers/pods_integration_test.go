@@ -3,6 +3,8 @@
 package controllers
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -17,6 +19,7 @@ import (
 	"github.com/messaginginbox/operator/controllers/jobs"
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/pruner"
+	"github.com/messaginginbox/operator/internal/run/runner"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -33,6 +36,37 @@ func (s *harness) setPodStatus(t *testing.T, job *batchv1.Job, status corev1.Pod
 	must.Succeed(t, err)
 	pod.Status = status
 	must.Succeed(t, kube.Status().Update(t.Context(), pod))
+}
+
+// runPod executes the run of a pruning Job in this process, with the Secrets that its pod mounts.
+func runPod(t *testing.T, job *batchv1.Job) (pruner.Report, error) {
+	t.Helper()
+	config := configOf(t, job)
+	return runner.Prune(t.Context(), config, config.Connections(mountSecrets(t, job)), nil)
+}
+
+// mountSecrets writes the Job's volume to a directory. Like the kubelet, it accepts a missing Secret
+// or key only if the source is optional.
+func mountSecrets(t *testing.T, job *batchv1.Job) (dir string) {
+	t.Helper()
+	dir = t.TempDir()
+	for _, source := range job.Spec.Template.Spec.Volumes[0].Projected.Sources {
+		secret := &corev1.Secret{}
+		err := kube.Get(t.Context(), client.ObjectKey{Namespace: job.Namespace, Name: source.Secret.Name}, secret)
+		must.Succeed(t, client.IgnoreNotFound(err))
+		optional := source.Secret.Optional != nil && *source.Secret.Optional
+		for _, item := range source.Secret.Items {
+			value, found := secret.Data[item.Key]
+			if !found {
+				must.Equal(t, optional, true, "the pod starts without", item.Path)
+				continue
+			}
+			path := filepath.Join(dir, item.Path)
+			must.Succeed(t, os.MkdirAll(filepath.Dir(path), 0o700))
+			must.Succeed(t, os.WriteFile(path, value, 0o600))
+		}
+	}
+	return dir
 }
 
 func running() []corev1.ContainerStatus {

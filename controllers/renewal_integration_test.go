@@ -26,7 +26,13 @@ const ordinaryApplication = `transports:
 // waited in the failure queue for 40 days. No tick is due.
 func newApplication(t *testing.T, spec string) *harness {
 	t.Helper()
-	s := newHarness(t, ordinaryApplication+spec)
+	return newApplicationOf(t, ordinaryApplication+spec)
+}
+
+// newApplicationOf is like newApplication, but spec declares the transports.
+func newApplicationOf(t *testing.T, spec string) *harness {
+	t.Helper()
+	s := newHarness(t, spec)
 	s.now = s.inbox.CreationTimestamp.Time
 	conn := pgtest.Connect(t, s.target(t))
 	pgtest.Execute(t, conn, symfony.InboxTable+";"+symfony.InboxIndex+";"+symfony.MessagesTable)
@@ -42,8 +48,7 @@ func newApplication(t *testing.T, spec string) *harness {
 func (s *harness) runJob(t *testing.T) *v1alpha1.PruningRun {
 	t.Helper()
 	job := activeJob(t, s.jobs(t))
-	env := runconfig.Env{runconfig.DatabasePrefix + runconfig.URLSuffix: s.target(t)}
-	report := must.Get(runner.Prune(t.Context(), configOf(t, job), env, nil)).Or(t)
+	report := must.Get(runPod(t, job)).Or(t)
 	s.finishJob(t, job, 0, &report)
 	s.step(t)
 	return s.inbox.Status.Pruning.LastRun

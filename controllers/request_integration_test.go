@@ -11,7 +11,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/controllers/jobs"
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -51,14 +50,6 @@ func (s *harness) request(t *testing.T, kind string) *batchv1.Job {
 	job := &batchv1.Job{}
 	must.Succeed(t, kube.Get(t.Context(), client.ObjectKey{Namespace: s.inbox.Namespace, Name: last.Job}, job))
 	return job
-}
-
-// awaitRequestedJob asks a running manager for a pruning run and returns the resource's first Job.
-func awaitRequestedJob(t *testing.T, inbox *v1alpha1.MessagingInbox) *batchv1.Job {
-	t.Helper()
-	annotateRequest(t, inbox, v1alpha1.RequestPrune)
-	wait.Until(t, "a Job is created", func() bool { return len(listJobs(t, inbox, jobs.Prune)) > 0 })
-	return &listJobs(t, inbox, jobs.Prune)[0]
 }
 
 // mustRefuse requests a run and asserts that it is refused with the given substrings.

@@ -74,7 +74,7 @@ func addIndexes(ctx context.Context, manager ctrl.Manager) error {
 	return nil
 }
 
-// secretsOf returns the sorted names of the Secrets that the resource's connections use.
+// secretsOf returns the sorted names of the Secrets that the manager reads for the resource.
 func secretsOf(inbox *v1alpha1.MessagingInbox) []string {
 	return credentials.SecretNames(&inbox.Spec.Database)
 }

@@ -4,7 +4,6 @@ package controllers
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"os"
 	"regexp"
@@ -127,16 +126,6 @@ func (s *harness) history() *lossdetect.History {
 	return s.memoryOf(s.inbox).History
 }
 
-// managerMetrics is shared by the managers of all tests, which use different namespaces.
-var managerMetrics = &metrics.Collector{}
-
-func mustReportPending(t *testing.T, inbox *v1alpha1.MessagingInbox, transport string, want int) {
-	t.Helper()
-	text := promtest.Scrape(t, managerMetrics)
-	must.Contain(t, text, fmt.Sprintf("transport_pending_messages{name=%q,namespace=%q,transport=%q} %d\n",
-		inbox.Name, inbox.Namespace, transport, want))
-}
-
 func TestStatus_OutageIsWrittenOnce(t *testing.T) {
 	t.Parallel()
 	s := newHarness(t, "pruning: {suspend: true}")
@@ -171,7 +160,6 @@ func TestStatus_OfHealthyResourceIsShortAndCurrent(t *testing.T) {
 		VALUES ('{"message_id": "24"}', '{}', 'failed', now() - interval '1 day')`)
 	s.now = time.Now()
 	s.step(t)
-	s.probe(t)
 	s.runJob(t)
 	must.Contain(t, s.inbox.Status.Pruning.LastRun.Message, "on hold")
 

@@ -31,8 +31,8 @@ import (
 	"github.com/messaginginbox/operator/controllers/jobs"
 	"github.com/messaginginbox/operator/internal/manifest"
 	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/telemetry/metrics"
 	"github.com/messaginginbox/operator/test/support/apiserver"
-	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/manifests"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -66,7 +66,6 @@ func runSuite(m *testing.M) int {
 	if kube, err = apiserver.Client(restConfig, clientgoscheme.AddToScheme, v1alpha1.AddToScheme); err != nil {
 		panic(err)
 	}
-	defer brokers.StopShared()
 	// An automatic ANALYZE would change the table statistics at unpredictable times.
 	return pgtest.Main(m, pgtest.Options{Settings: map[string]string{"autovacuum": "off"}})
 }
@@ -107,7 +106,7 @@ func runManager(
 	reconciler := &Reconciler{
 		Client: operator.GetClient(), Live: operator.GetAPIReader(), Events: operator.GetEventRecorder(jobs.ManagedBy),
 		JobTemplate: jobs.Template{Image: "localhost/inbox:test"}, Clock: time.Now, Recheck: 5 * time.Minute,
-		SlowRecheck: slowRecheck, Gate: postgres.NewGate(postgres.Limits{}, time.Now), Metrics: managerMetrics,
+		SlowRecheck: slowRecheck, Gate: postgres.NewGate(postgres.Limits{}, time.Now), Metrics: &metrics.Collector{},
 	}
 	change(reconciler)
 	must.Succeed(t, reconciler.SetupWithManager(ctx, operator, DefaultConcurrency))

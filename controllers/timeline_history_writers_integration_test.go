@@ -78,7 +78,7 @@ func (w *writer) manifest(namespace string, retention historyRetention, names []
 	c := w.settings
 	failed := failureQueue
 	if w.server != nil {
-		failed = "{name: failed, type: redis, inbox: false, queue: {secretRef: {name: redis}, queue: " + failedStream + "}}"
+		failed = "{name: failed, type: redis, inbox: false, queue: {secretRef: {name: redis}, name: " + failedStream + "}}"
 	}
 	var declared []string
 	options := "type: doctrine"
@@ -206,7 +206,6 @@ func (s *installation) runOperator(w *writer) bool {
 	if w.server != nil { // Stands for a Secret of the same name in the writer's own cluster.
 		putSecretValues(s.t, s.inbox.Namespace, "redis", map[string]string{"url": w.server.url})
 	}
-	s.probe(s.t)
 	s.step(s.t)
 	if !s.state().PruneJobs.Active() {
 		return false

@@ -231,7 +231,6 @@ func (l *timeline) mustKeepUndeclaredRecords(spec *v1alpha1.MessagingInboxSpec, 
 // operate reconciles, and executes the pruning Job if one is due.
 func (l *timeline) operate() {
 	l.t.Helper()
-	l.probe(l.t)
 	l.reconcile()
 	if l.deleted = 0; !l.state().PruneJobs.Active() {
 		return

@@ -158,13 +158,11 @@ func TestYear_NeedsNoManualStep(t *testing.T) {
 			must.Equal(l.t, l.pass(16*day), 0, "records pruned within the reverted retention")
 			l.mustPruneWithin(l.stride)
 		}},
-		"a message crashes its worker for 135 hours": {observedDoctrine, func(l *timeline) {
+		"a message crashes its worker for 135 hours": {namedWorkQueue, func(l *timeline) {
 			l.enqueue("orders", "orders", "poison")
 			l.sql("UPDATE messenger_messages SET delivered_at = available_at")
-			l.pass(day) // the default maxDowntime
-			l.pass(87*time.Hour, v1alpha1.ReasonBacklog)
-			l.mustPruneWithin(day, v1alpha1.ReasonBacklog)
-			must.Equal(l.t, l.inbox.Status.Warnings[0].Subject, "row 1 of transport orders")
+			l.pass(111 * time.Hour) // Only renewal keeps the record beyond the period of 72h.
+			l.mustPruneWithin(day)
 			l.drainQueues("poison")
 			l.mustPruneWithin(l.stride)
 		}},

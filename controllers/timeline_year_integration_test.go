@@ -22,7 +22,7 @@ const (
 	rabbitMQWithDoctrine = "transports: [" + mixedTransports + "]" + threeDays
 	allDefaults          = "transports: [{name: orders, type: doctrine, failureTransport: failed}, " + doctrineMail + failureQueue + "]"
 	doctrineOnly         = allDefaults + threeDays
-	observedDoctrine     = "transports: [{name: orders, type: doctrine, failureTransport: failed, queue: {name: orders}}, " +
+	namedWorkQueue       = "transports: [{name: orders, type: doctrine, failureTransport: failed, queue: {name: orders}}, " +
 		doctrineMail + failureQueue + "]" + threeDays
 
 	// withNewsletter adds a transport to rabbitMQ, with the retention that the operator advises for it.

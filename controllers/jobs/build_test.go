@@ -68,7 +68,7 @@ func TestTemplate_MountsOnlySecretsOfRole(t *testing.T) {
 	must.Equal(t, must.Get(migrate.Database()).Or(t).User(), "owner")
 
 	empty, _ := mountSecrets(t, Template{}.Prune(inbox, config), nil)
-	must.Get(empty.Target(queues[1], "")).Fails(t, `Secret redis: the key "url" has no value`)
+	must.Get(empty.Target(queues[1], "")).Fails(t, `Secret redis: it does not exist, or lacks the key "url"`)
 }
 
 var emptyRun = runconfig.Config{Version: runconfig.Version, Prune: &runconfig.Prune{}}

@@ -269,6 +269,8 @@ func (r Resolver) read(s selection) (map[string]string, error) {
 		switch {
 		case len(data[key]) > limit:
 			return nil, r.wrap(s.name, invalid("%s is larger than %d KiB: reference a smaller value", key, limit>>10))
+		case len(data) == 0 && slices.Contains(s.required, key): // A Job cannot tell the two cases apart.
+			return nil, r.wrap(s.name, invalid("it does not exist, or lacks the key %q: create it, or correct the reference", key))
 		case len(bytes.TrimSpace(data[key])) == 0 && slices.Contains(s.required, key):
 			return nil, r.wrap(s.name, invalid("the key %q has no value: add it, or correct the reference", key))
 		}

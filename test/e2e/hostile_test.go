@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
@@ -20,7 +19,7 @@ import (
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-// One team points its resources at every hostile server. The manager must not restart, each resource
+// One team points its resources at every hostile database. The manager must not restart, each resource
 // must name its server, and another team's resource must stay Ready and keep pruning.
 func TestManager_SurvivesHostileServers(t *testing.T) {
 	healthy, attackers := newTeam(t), newTeam(t)
@@ -29,11 +28,9 @@ func TestManager_SurvivesHostileServers(t *testing.T) {
 	restarts := managerRestarts(t)
 
 	databases := attackers.applyHostileDatabases(t)
-	attackers.applyHostileBrokers(t)
 	for name, address := range databases {
 		attackers.awaitRefused(t, name, address)
 	}
-	attackers.awaitCondition(t, v1alpha1.ConditionTransportsObserved, metav1.ConditionFalse, v1alpha1.ReasonProbeFailed)
 
 	must.Equal(t, healthy.prune(t).Result, v1alpha1.RunDone, "the result of the other team's run")
 	healthy.awaitReady(t)
@@ -94,29 +91,6 @@ spec:
 	app.applySecret(t, "hostile-databases", urls)
 	must.Succeed(t, env.Apply(t.Context(), app.namespace, manifest.String()))
 	return addresses
-}
-
-// applyHostileBrokers creates one resource that probes all hostile brokers.
-func (app team) applyHostileBrokers(t *testing.T) {
-	t.Helper()
-	var declared []string
-	urls := map[string]string{}
-	for kind, brokers := range map[string]struct {
-		servers map[string]hostile.Behavior
-		url     string
-	}{
-		"redis": {hostile.Redis(), "redis://:Xk29-fqLm-77@%s/orders"},
-		"amqp":  {hostile.HTTP("127.0.0.1:1"), "http://shop:Xk29-fqLm-77@%s"},
-	} {
-		for description, address := range app.serve(t, brokers.servers) {
-			name := kind + "-" + description
-			urls[name] = fmt.Sprintf(brokers.url, address)
-			declared = append(declared,
-				fmt.Sprintf("- {name: %s, type: %s, queue: {secretRef: {name: hostile-brokers, key: %[1]s}}}", name, kind))
-		}
-	}
-	app.applySecret(t, "hostile-brokers", urls)
-	app.apply(t, "transports:\n"+strings.Join(declared, "\n"))
 }
 
 // applySecret creates a Secret with several keys.

@@ -1,6 +1,6 @@
-# Egress is unrestricted, because each resource names its own database and brokers. To restrict it,
-# use the manager's --allowed-hosts and --denied-cidrs flags, or add egress rules for the databases,
-# brokers, DNS and the API server.
+# Egress is unrestricted, because each resource names its own database. To restrict it, use the
+# manager's --allowed-hosts and --denied-cidrs flags, or add egress rules for the databases, DNS and
+# the API server. This policy does not select the Jobs, which also connect to the scanned queues.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -34,7 +34,10 @@ func (c Config) Connections(dir string) Connections {
 		data := map[string][]byte{}
 		for _, key := range keys[secret] {
 			value, err := fs.ReadFile(os.DirFS(dir), secret+"/"+key)
-			if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			if errors.Is(err, fs.ErrNotExist) {
+				continue
+			}
+			if err != nil {
 				return nil, err
 			}
 			data[key] = value

@@ -47,7 +47,7 @@ func measureBesideDead(b *testing.B, servers int) {
 	}
 	createDeadResources(b, kube, servers)
 	existingURL := createDatabase(b, server, "existing")
-	existing := must.Get(createInbox(b.Context(), kube, liveNamespace, "existing", existingURL, unobservedTransports)).Or(b)
+	existing := must.Get(createInbox(b.Context(), kube, liveNamespace, "existing", existingURL)).Or(b)
 	binary := buildOperator(b)
 	for b.Loop() {
 		started := time.Now()
@@ -60,7 +60,7 @@ func measureBesideDead(b *testing.B, servers int) {
 			name := fmt.Sprintf("new-%d", round)
 			url := createDatabase(b, server, name)
 			created := time.Now()
-			inbox := must.Get(createInbox(b.Context(), kube, liveNamespace, name, url, unobservedTransports)).Or(b)
+			inbox := must.Get(createInbox(b.Context(), kube, liveNamespace, name, url)).Or(b)
 			awaitReady(b, kube, inbox)
 			longestNew = max(longestNew, time.Since(created))
 			changed, before := time.Now(), inbox.DeepCopy()
@@ -88,7 +88,7 @@ func createDeadResources(b *testing.B, kube client.Client, servers int) {
 	forEach(b, deadResources, func(ctx context.Context, n int) error {
 		name := fmt.Sprintf("dead-%d", n)
 		url := fmt.Sprintf("postgresql://inbox:secret@%s/%s?sslmode=disable", addresses[n%servers], name)
-		_, err := createInbox(ctx, kube, deadNamespace, name, url, unobservedTransports)
+		_, err := createInbox(ctx, kube, deadNamespace, name, url)
 		return err
 	})
 }

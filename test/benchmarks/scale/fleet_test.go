@@ -22,7 +22,6 @@ import (
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
-	"github.com/messaginginbox/operator/test/symfony"
 )
 
 const (
@@ -31,17 +30,11 @@ const (
 	concurrency = 16
 )
 
-// Values of spec.transports.
-const (
-	unobservedTransports = `
+// transports is the value of spec.transports.
+const transports = `
   - {name: orders, type: amqp, failureTransport: failed}
   - {name: mails, type: redis, failureTransport: failed}
   - {name: failed, type: doctrine, inbox: false, redelivery: {maxAge: 48h}}`
-	// observedTransports are those of prepare.md, as inbox import writes them.
-	observedTransports = `
-  - {name: async, type: doctrine, failureTransport: failed, queue: {name: default}}
-  - {name: failed, type: doctrine, inbox: false, queue: {name: failed}}`
-)
 
 // fleet is a set of resources spread over databases and namespaces, each with its own Secret and table.
 type fleet struct {
@@ -49,8 +42,6 @@ type fleet struct {
 	server *pgtest.Server
 	store  store
 	size   int
-	// observed gives each resource two Doctrine queues with observe.
-	observed bool
 }
 
 func namespaceOf(n int) string { return fmt.Sprintf("team-%d", n%databases) }
@@ -65,16 +56,9 @@ func (f fleet) create(b *testing.B) {
 		}
 		return f.kube.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespaceOf(n)}})
 	})
-	transports := unobservedTransports
-	if f.observed {
-		transports = observedTransports
-		forEach(b, databases, func(ctx context.Context, n int) error {
-			return f.server.Exec(ctx, namespaceOf(n), symfony.MessagesTable)
-		})
-	}
 	inboxes := make([]*v1alpha1.MessagingInbox, f.size)
 	forEach(b, f.size, func(ctx context.Context, n int) (err error) {
-		inboxes[n], err = createInbox(ctx, f.kube, namespaceOf(n), nameOf(n), f.server.URL(namespaceOf(n)), transports)
+		inboxes[n], err = createInbox(ctx, f.kube, namespaceOf(n), nameOf(n), f.server.URL(namespaceOf(n)))
 		return err
 	})
 	var runs []client.Object
@@ -89,7 +73,7 @@ func (f fleet) create(b *testing.B) {
 // createInbox creates a resource with its own Secret and table. Its daily run is about 12 hours
 // away, so that no run becomes due during a benchmark. The retention is long enough for daily
 // renewal.
-func createInbox(ctx context.Context, kube client.Client, namespace, name, url, transports string) (*v1alpha1.MessagingInbox, error) {
+func createInbox(ctx context.Context, kube client.Client, namespace, name, url string) (*v1alpha1.MessagingInbox, error) {
 	secret := &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name},
 		StringData: map[string]string{"url": url},

@@ -26,7 +26,7 @@ import (
 )
 
 const (
-	// settleTime lets the manager finish writing events and probe results after all resources are Ready.
+	// settleTime lets the manager finish writing events after all resources are Ready.
 	settleTime = 15 * time.Second
 	// idleTime is how long API writes are counted while nothing changes.
 	idleTime = 30 * time.Second
@@ -38,34 +38,24 @@ const (
 
 // BenchmarkResources measures a manager's first start, its idle writes and a restart, and then
 // divides the same resources between two label shards.
-func BenchmarkResources(b *testing.B) { measureSizes(b, "5000", false) }
-
-// BenchmarkObservedResources is like BenchmarkResources, but each resource probes two Doctrine queues.
-func BenchmarkObservedResources(b *testing.B) { measureSizes(b, "1000", true) }
-
-func measureSizes(b *testing.B, defaultSizes string, observed bool) {
-	for size := range strings.SplitSeq(cmp.Or(os.Getenv("SCALE_SIZES"), defaultSizes), ",") {
-		b.Run(size, func(b *testing.B) { measure(b, must.Get(strconv.Atoi(size)).Or(b), observed) })
+func BenchmarkResources(b *testing.B) {
+	for size := range strings.SplitSeq(cmp.Or(os.Getenv("SCALE_SIZES"), "5000"), ",") {
+		b.Run(size, func(b *testing.B) { measure(b, must.Get(strconv.Atoi(size)).Or(b)) })
 	}
 }
 
-func measure(b *testing.B, size int, observed bool) {
+func measure(b *testing.B, size int) {
 	kube, kubeconfig, etcd := startCluster(b)
-	f := fleet{kube: kube, server: startPostgres(b), store: etcd, size: size, observed: observed}
+	f := fleet{kube: kube, server: startPostgres(b), store: etcd, size: size}
 	f.create(b)
 	binary := buildOperator(b)
 	for b.Loop() {
 		started := time.Now()
 		m := startManager(b, binary, kubeconfig)
-		f.awaitAll(b, v1alpha1.ConditionReady, m)
+		f.awaitReady(b, m)
 		report(b, time.Since(started).Seconds(), "s-to-all-Ready")
 		report(b, m.cpu(b).Seconds(), "CPU-s-to-all-Ready")
 		report(b, m.requests(b), "API-requests-to-all-Ready")
-		if observed {
-			f.awaitAll(b, v1alpha1.ConditionTransportsObserved, m)
-			report(b, time.Since(started).Seconds(), "s-to-all-probed")
-			report(b, m.requests(b), "API-requests-to-all-probed")
-		}
 		report(b, m.memory(b, "VmHWM"), "MiB-peak")
 		report(b, f.connections(b), "connections")
 		m.saveHeapProfile(b, fmt.Sprintf("heap-of-%d-started", size))
@@ -111,24 +101,21 @@ func (f fleet) measureRestart(b *testing.B, binary, kubeconfig string) {
 	b.Helper()
 	m := startManager(b, binary, kubeconfig)
 	started := time.Now()
-	f.awaitAll(b, v1alpha1.ConditionReady, m)
+	f.awaitReady(b, m)
 	report(b, time.Since(started).Seconds(), "s-to-all-Ready-after-restart")
-	if f.observed {
-		f.awaitAll(b, v1alpha1.ConditionTransportsObserved, m)
-	}
 	report(b, m.writes(b), "API-writes-after-restart")
 	m.stop(b)
 }
 
-// awaitAll waits until the managers' metrics report the condition as True for at least f.size resources,
+// awaitReady waits until the managers' metrics report at least f.size resources as Ready,
 // and returns their label sets, sorted.
-func (f fleet) awaitAll(b *testing.B, condition string, managers ...*manager) []string {
+func (f fleet) awaitReady(b *testing.B, managers ...*manager) []string {
 	b.Helper()
 	count := 0
 	for progressed := time.Now(); time.Since(progressed) < stallTimeout; time.Sleep(scrapeInterval) {
 		var ready []string
 		for _, m := range managers {
-			ready = append(ready, m.withCondition(b, condition)...)
+			ready = append(ready, m.withCondition(b, v1alpha1.ConditionReady)...)
 		}
 		if len(ready) >= f.size {
 			slices.Sort(ready)
@@ -140,8 +127,8 @@ func (f fleet) awaitAll(b *testing.B, condition string, managers ...*manager) []
 	}
 	var first v1alpha1.MessagingInbox
 	must.Succeed(b, f.kube.Get(b.Context(), client.ObjectKey{Namespace: namespaceOf(0), Name: nameOf(0)}, &first))
-	b.Fatalf("only %d of %d resources are %s\n%s: %v\nmanager log:\n%s", count, f.size, condition, first.Name,
-		meta.FindStatusCondition(first.Status.Conditions, condition), managers[0].process.Output())
+	b.Fatalf("only %d of %d resources are Ready\n%s: %v\nmanager log:\n%s", count, f.size, first.Name,
+		meta.FindStatusCondition(first.Status.Conditions, v1alpha1.ConditionReady), managers[0].process.Output())
 	return nil
 }
 

@@ -32,7 +32,7 @@ func (f fleet) measureShards(b *testing.B, binary, kubeconfig string) {
 	odd := startManager(b, binary, kubeconfig, "--leader-elect", "--watch-label-selector=shard=1")
 	defer odd.stop(b)
 
-	ready := f.awaitAll(b, v1alpha1.ConditionReady, even, odd)
+	ready := f.awaitReady(b, even, odd)
 	must.Equal(b, len(ready), f.size, "Ready resources")
 	must.Equal(b, len(slices.Compact(ready)), f.size, "distinct Ready resources")
 	report(b, time.Since(started).Seconds(), "s-to-all-Ready-with-two-shards")
