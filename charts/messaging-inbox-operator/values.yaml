@@ -73,9 +73,7 @@ aggregatedRoles: true
 
 # Additional manager flags, such as --allowed-hosts=*.shop.svc.
 extraArgs: []
-# Additional environment variables. For example, to use a proxy for external hosts:
-#   - {name: HTTPS_PROXY, value: "http://proxy.example.org:3128"}
-#   - {name: NO_PROXY, value: "$(KUBERNETES_SERVICE_HOST),.svc,.cluster.local"}
+# Additional environment variables of the manager.
 extraEnv: []
 
 # Additional volumes. For example, to serve metrics with your own certificate:

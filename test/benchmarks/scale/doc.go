@@ -2,7 +2,7 @@
 // against a real API server and PostgreSQL. Run it with "make bench".
 //
 // Optional environment variables:
-//   - SCALE_SIZES: comma-separated numbers of resources (default 5000, and 1000 with observe)
+//   - SCALE_SIZES: comma-separated numbers of resources (default 5000)
 //   - SCALE_PROFILES: a directory for heap profiles
 //   - INBOX_BINARY: an operator binary to use instead of building one
 package scale
