@@ -49,6 +49,7 @@ linters:
             - "!$test"
           allow:
             - $gostd
+            - net/url$
             - k8s.io/apimachinery/pkg
             - github.com/robfig/cron/v3
             - github.com/messaginginbox/operator/api/v1alpha1

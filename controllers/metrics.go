@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/telemetry/metrics"
@@ -114,6 +115,7 @@ func transportSnapshots(inbox *v1alpha1.MessagingInbox, now time.Time) []metrics
 		failures[inbox.Spec.Transports[i].FailureTransport] = true
 	}
 	scan := cmp.Or(lastScanResult(&inbox.Status), &v1alpha1.ScanResult{})
+	renewal := cmp.Or(inbox.Status.Renewal, &v1alpha1.RenewalStatus{})
 	oldestScanned := oldestScannedMessages(&inbox.Spec, scan)
 	snapshots := make([]metrics.Transport, 0, len(inbox.Status.Transports))
 	for i := range inbox.Status.Transports {
@@ -124,7 +126,7 @@ func transportSnapshots(inbox *v1alpha1.MessagingInbox, now time.Time) []metrics
 			snapshot.OldestFailedAge = new(max(0, now.Sub(oldest.Time)))
 		}
 		// An outbox's age must not grow between scans, because the relay has probably published the message.
-		for _, outbox := range scan.Outboxes {
+		for _, outbox := range renewal.Outboxes {
 			if outbox.Transport == status.Name {
 				snapshot.OutboxWaiting = new(outbox.Waiting)
 				snapshot.OutboxOverdue = new(outbox.Overdue.Duration)
@@ -142,24 +144,29 @@ func transportSnapshots(inbox *v1alpha1.MessagingInbox, now time.Time) []metrics
 func oldestScannedMessages(
 	spec *v1alpha1.MessagingInboxSpec, scan *v1alpha1.ScanResult,
 ) map[v1alpha1.TransportName]*metav1.Time {
-	owned := map[string]bool{"default": true} // Symfony's queue_name for a work queue
+	declared := map[string]bool{"default": true} // Symfony's queue_name for a work queue
 	for i := range spec.Transports {
-		owned[scannedQueueName(&spec.Transports[i])] = true
+		declared[scannedQueueName(&spec.Transports[i])] = true
 	}
-	byQueue := map[string]*metav1.Time{}
-	var unowned *metav1.Time
+	type queueKey struct {
+		name     string
+		isStream bool
+	}
+	byQueue := map[queueKey]*metav1.Time{}
+	var oldestUndeclared *metav1.Time
 	for _, queue := range scan.Queues { // oldest first
-		byQueue[queue.Queue] = cmp.Or(byQueue[queue.Queue], queue.OldestMessage)
-		if !owned[queue.Queue] {
-			unowned = cmp.Or(unowned, queue.OldestMessage)
+		key := queueKey{name: queue.Queue, isStream: dsn.ParseSource(queue.Source).IsStream()}
+		byQueue[key] = cmp.Or(byQueue[key], queue.OldestMessage)
+		if !declared[queue.Queue] {
+			oldestUndeclared = cmp.Or(oldestUndeclared, queue.OldestMessage)
 		}
 	}
 	oldest := map[v1alpha1.TransportName]*metav1.Time{}
 	for _, t := range policy.ScannedTransports(spec) {
-		oldest[t.Name] = byQueue[scannedQueueName(t)]
+		oldest[t.Name] = byQueue[queueKey{name: scannedQueueName(t), isStream: t.Type == v1alpha1.TransportRedis}]
 		namesQueue := t.Queue != nil && t.Queue.Name != ""
 		if t.Type == v1alpha1.TransportDoctrine && !namesQueue {
-			oldest[t.Name] = cmp.Or(oldest[t.Name], unowned)
+			oldest[t.Name] = cmp.Or(oldest[t.Name], oldestUndeclared)
 		}
 	}
 	return oldest

@@ -68,7 +68,7 @@ spec:
 	}{
 		"transport name":          {[]string{"other", "failed"}, nil, 39 * day},
 		"declared queue name":     {[]string{"failed", "dead"}, &v1alpha1.QueueSpec{Name: "dead"}, 39 * day},
-		"oldest unowned queue":    {[]string{"orders", "default", "dead", "other"}, nil, 38 * day},
+		"oldest undeclared queue": {[]string{"orders", "default", "dead", "other"}, nil, 38 * day},
 		"declared queue is empty": {[]string{"other"}, &v1alpha1.QueueSpec{Name: "dead"}, -1},
 		"work queues only":        {[]string{"orders", "default"}, nil, -1},
 	} {
@@ -98,16 +98,31 @@ spec:
 	}
 }
 
+func TestOldestScannedMessages_IgnoresTableRowsForRedisTransport(t *testing.T) {
+	spec := &v1alpha1.MessagingInboxSpec{Transports: []v1alpha1.Transport{
+		{Name: "orders", Type: v1alpha1.TransportRedis, FailureTransport: "failed"},
+		{Name: "failed", Type: v1alpha1.TransportRedis, Inbox: new(false), Queue: &v1alpha1.QueueSpec{Name: "dead"}},
+	}}
+	spec.Transports[1].Queue.SecretRef = &v1alpha1.SecretKeyReference{Name: "redis"}
+	row, entry := metav1.Unix(1, 0), metav1.Unix(2, 0)
+	scan := &v1alpha1.ScanResult{Queues: []v1alpha1.ScannedQueue{
+		{Source: "public.messenger_messages", Queue: "failed", OldestMessage: &row},
+		{Source: "stream dead at redis://redis:6379", Queue: "failed", OldestMessage: &entry},
+	}}
+	must.Equal(t, oldestScannedMessages(spec, scan)["failed"].Unix(), 2)
+}
+
 func TestSnapshot_ReportsOutboxesAsOfLastScan(t *testing.T) {
 	scanned := metav1.Now()
 	inbox := &v1alpha1.MessagingInbox{Status: v1alpha1.MessagingInboxStatus{
 		Transports: []v1alpha1.TransportStatus{{Name: "busy"}, {Name: "empty"}, {Name: "unread"}},
-		Pruning: &v1alpha1.PruningStatus{LastRun: &v1alpha1.PruningRun{CompletedAt: scanned, Scan: &v1alpha1.ScanResult{
+		Pruning:    &v1alpha1.PruningStatus{LastRun: &v1alpha1.PruningRun{Result: v1alpha1.RunFailed}},
+		Renewal: &v1alpha1.RenewalStatus{
 			Outboxes: []v1alpha1.ScannedOutbox{
 				{Transport: "busy", Waiting: 3, Overdue: v1alpha1.CompactDuration{Duration: 5 * time.Second}},
 				{Transport: "empty"},
 			},
-		}}},
+		},
 	}}
 
 	transports := transportSnapshots(inbox, scanned.Add(24*time.Hour))

@@ -11,19 +11,17 @@ import (
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
-// queuesEmpty reports whether the table of a Doctrine transport on the inbox's connection is known to hold
+// queueTableIsEmpty reports whether the table of a Doctrine transport on the inbox's connection is known to hold
 // no message. It is the manager's only query of a queue.
-func (s *scope) queuesEmpty(ctx context.Context, transport *v1alpha1.Transport) (empty bool) {
+func (s *scope) queueTableIsEmpty(ctx context.Context, transport *v1alpha1.Transport) bool {
 	var place queuescan.Place
 	if transport.Queue != nil {
 		place.Table = string(transport.Queue.Table)
 	}
-	target, err := queuescan.NewDoctrineTarget(string(transport.Name), queuescan.InboxDSN, place, s.config)
-	if err == nil {
-		target.InboxSchema = s.Contract.Schema
-		target.Limits = postgres.Short()
-		empty, err = queuescan.TableIsEmpty(ctx, target)
-	}
+	target := queuescan.NewDoctrineTarget(string(transport.Name), queuescan.InboxDSN, place, s.config)
+	target.InboxSchema = s.Contract.Schema
+	target.Limits = postgres.Short()
+	empty, err := queuescan.TableIsEmpty(ctx, target)
 	if err != nil {
 		log.FromContext(ctx).Info("cannot check whether the queues are empty", "reason", observe.Failure(err).Message)
 	}

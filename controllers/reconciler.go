@@ -159,7 +159,7 @@ func (r *Reconciler) reconcile(statusCtx context.Context, inbox *v1alpha1.Messag
 // decide evaluates the facts. If a loss may be harmless, it checks the queues and evaluates again.
 func (s *scope) decide(ctx context.Context) *policy.Decision {
 	decision := s.evaluate()
-	if decision.CheckQueue == nil || !s.queuesEmpty(ctx, decision.CheckQueue) {
+	if decision.CheckQueue == nil || !s.queueTableIsEmpty(ctx, decision.CheckQueue) {
 		return decision
 	}
 	s.Facts.Records.QueuesEmpty = true

@@ -21,6 +21,10 @@ type RenewalStatus struct {
 	// have lost their records.
 	// +optional
 	LastLateScan *metav1.Time `json:"lastLateScan,omitempty"`
+	// outboxes are the outboxes as of the last run that scanned, most overdue first.
+	// +optional
+	// +listType=atomic
+	Outboxes []ScannedOutbox `json:"outboxes,omitempty"`
 }
 
 // ScanResult describes the scan of one run.

@@ -60,7 +60,7 @@ func TestTemplate_MountsOnlySecretsOfRole(t *testing.T) {
 	prune, files := mountSecrets(t, Template{}.Prune(inbox, config), secrets)
 	must.Equal(t, files, "app/DATABASE_URL ca/ca.crt pruner/user redis/url")
 	must.Equal(t, must.Get(prune.Database()).Or(t).String(), "pg:5432/shop as pruner")
-	must.Equal(t, must.Get(prune.Target(queues[0], "")).Or(t).Broker(), "pg:5432/shop as app")
+	must.Equal(t, must.Get(prune.Target(queues[0], "")).Or(t).Server(), "pg:5432/shop as app")
 	must.Equal(t, must.Get(prune.Target(queues[1], "")).Or(t).CA.Pool().Equal(tlscert.ParseCABundle([]byte(ca)).Pool()), true)
 
 	migrate, files := mountSecrets(t, Template{}.Migrate(inbox, runconfig.Contract(&inbox.Spec), dbschema.Plan{}), secrets)

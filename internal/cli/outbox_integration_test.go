@@ -36,8 +36,10 @@ func TestPrune_RenewsOutboxWithoutAvailableAt(t *testing.T) {
 	url := newApplication(t)
 	pgtest.ExecuteAt(t, url, `UPDATE messenger_messages SET queue_name = 'events'`, `ALTER TABLE messenger_messages DROP available_at`)
 
-	scan := pruneWith(t, url, outboxSpec).must(t, exitDone).report(t).Scan
+	report := pruneWith(t, url, outboxSpec).must(t, exitDone).report(t)
 
+	must.Contain(t, report.Message, `Outbox "outbox" is not measured: available_at`)
+	scan := report.Scan
 	must.Equal(t, scan.Problem, "")
 	must.Equal(t, scan.RecordsRenewed, 1)
 	must.Equal(t, len(scan.Outboxes), 0)

@@ -189,7 +189,7 @@ func (r Resolver) connectQueue(queue Queue) (queuescan.Target, error) {
 	}
 	url := cmp.Or(strings.TrimSpace(first(values, secret.required)), queuescan.InboxDSN)
 	if queue.Type != redelivery.Doctrine {
-		target, urlErr := queuescan.NewTarget(queue.Name, queue.Type, url, place)
+		target, urlErr := queuescan.NewRedisTarget(queue.Name, url, place)
 		target.Access, err = r.access(spec.CASecretRef, spec.ClientCertificateSecretRef)
 		target.SentinelUsername = values[KeySentinelUsername]
 		target.SentinelPassword = values[KeySentinelPassword]
@@ -211,7 +211,7 @@ func (r Resolver) connectQueue(queue Queue) (queuescan.Target, error) {
 	if err != nil {
 		return queuescan.Target{}, err
 	}
-	return queuescan.NewDoctrineTarget(queue.Name, url, place, config)
+	return queuescan.NewDoctrineTarget(queue.Name, url, place, config), nil
 }
 
 // otherDatabase returns the connection of a queue with its own database URL. It inherits the inbox's

@@ -213,6 +213,6 @@ func TestResolver_SaysThatOperatorConnectsFromOwnPods(t *testing.T) {
 		must.Equal(t, strings.Contains(message, "firewall"), false, message)
 	}
 	for _, message := range failures("server") {
-		must.Contain(t, message, "connects from its own pods", "network policies must admit the manager and its Jobs")
+		must.Contain(t, message, "connects from its own pods", "network policies must admit them")
 	}
 }

@@ -55,7 +55,7 @@ func (p Policy) UnreachableAdvice(host, general string) string {
 		return "the operator connects from its own pods, which lack the application's sidecars: " +
 			"use the host name of a Service, or run inbox prune in a CronJob that has the sidecar"
 	default:
-		return general + ". The operator connects from its own pods, so network policies must admit the manager and its Jobs"
+		return general + ". The operator connects from its own pods, so network policies must admit them"
 	}
 }
 

@@ -116,7 +116,7 @@ func (e *evaluation) determineRetention() {
 	e.updateQueueTables() // which queue tables the schema has
 	// updateRequirement compares the spec with the transports of the stored status, so no step above it
 	// may change Status.Transports.
-	e.updateRequirement() // what the spec and the brokers require
+	e.updateRequirement() // what the spec requires
 	e.updateSchema()      // which table it is, and whether it was dropped
 	e.updateLease()       // what an earlier resource of this name required
 	e.updateOtherLeases() // what other resources require, and at which age a run deletes

@@ -130,6 +130,7 @@ func renewalStatus(
 		status.HoldUntil = timeOrNil(state.HoldUntil)
 	}
 	previous = cmp.Or(previous, &v1alpha1.RenewalStatus{})
+	status.Outboxes = previous.Outboxes
 	switch late := timeOrNil(state.LastLate); {
 	case previous.Deadline.Before(status.LastScan): // A run does not know the deadline of the first scan.
 		status.LastLateScan = status.LastScan

@@ -187,6 +187,19 @@ func TestRecordsRenewed_ReportsJobThatCannotStart(t *testing.T) {
 	must.Equal(t, pruningState{Role: RoleFacts{Denied: &errclass.Failure{Class: errclass.Transient}}}.lastScan(), nil, "transient failure")
 }
 
+func TestRenewalStatus_KeepsOutboxesUntilNextScan(t *testing.T) {
+	d := &Decision{Resource: Load(&v1alpha1.MessagingInbox{})}
+	outboxesAfter := func(scan *v1alpha1.ScanResult) int {
+		run := &v1alpha1.PruningRun{Job: "run", Result: v1alpha1.RunFailed, Scan: scan}
+		d.recordPruningRuns(PruningJobs{Ended: []EndedRun{{Result: run}}})
+		d.Status.Renewal = renewalStatus(&d.Spec, redelivery.RenewalPolicy{}, redelivery.ScanState{}, d.Status.Renewal, start)
+		return len(d.Status.Renewal.Outboxes)
+	}
+	must.Equal(t, outboxesAfter(&v1alpha1.ScanResult{Outboxes: []v1alpha1.ScannedOutbox{{Transport: "outbox"}}}), 1)
+	must.Equal(t, outboxesAfter(nil), 1, "a run without a scan")
+	must.Equal(t, outboxesAfter(&v1alpha1.ScanResult{}), 0, "a scan without the outbox")
+}
+
 func TestRecordsRenewed_NamesFieldThatSuspendsRenewal(t *testing.T) {
 	spec := declared(t, withFailureQueue("type: doctrine")+"suspend: true")
 	must.Contain(t, renewalCondition(spec, nil, nil, time.Time{}).Message, "Set spec.suspend to false")

@@ -58,6 +58,10 @@ func (d *Decision) recordPruningRuns(jobs PruningJobs) {
 		d.Status.Pruning = cmp.Or(d.Status.Pruning, &v1alpha1.PruningStatus{})
 		d.Status.Pruning.LastRun = new(*result)
 		d.Status.Pruning.RowsDeleted += result.RowsDeleted
+		if result.Scan != nil { // A run without a scan must not resolve the alert about a stuck outbox.
+			d.Status.Renewal = cmp.Or(d.Status.Renewal, &v1alpha1.RenewalStatus{})
+			d.Status.Renewal.Outboxes = result.Scan.Outboxes
+		}
 		if result.Result != v1alpha1.RunStopped || run.MayHaveStarted {
 			d.recordCutoff(result)
 		}

@@ -27,7 +27,7 @@ type Renewal struct {
 	// has read, like queuescan.ScanOtherTables. It may be nil.
 	ScanUndeclared func(ctx context.Context, read []string, visit func(queuescan.Message) error) ([]dsn.Source, error)
 	// ReadOutboxes is called after the scans, like queuescan.ReadOutboxes. Its result is only reported. It may be nil.
-	ReadOutboxes func(ctx context.Context) []queuescan.Outbox
+	ReadOutboxes func(ctx context.Context) (outboxes []queuescan.Outbox, unmeasured []string)
 	// Policy turns complete scans into a safe cutoff.
 	Policy redelivery.RenewalPolicy
 	// Scope identifies the scanned queues and the covered transports. It must equal
@@ -88,9 +88,10 @@ type renewer struct {
 	start   time.Time // the database's clock before the scan
 	batcher *renewalBatcher
 
-	sources  []dsn.Source // the tables and streams that were read completely
-	queues   queuescan.Summary
-	outboxes []queuescan.Outbox
+	sources    []dsn.Source // the tables and streams that were read completely
+	queues     queuescan.Summary
+	outboxes   []queuescan.Outbox
+	unmeasured []string // a sentence about each outbox that is not measured
 
 	// Each of these errors makes the scan fail.
 	scanErr   error // a queue could not be read
@@ -141,6 +142,9 @@ func (r *run) renew(ctx context.Context) error {
 		return err
 	}
 
+	for _, sentence := range n.unmeasured {
+		r.report.note("%s", sentence)
+	}
 	renewed := display.Count(n.batcher.renewed, "record")
 	if r.options.DryRun {
 		r.report.note("would renew %s", renewed)
@@ -185,7 +189,7 @@ func (n *renewer) scan(ctx context.Context) {
 	}
 	n.updateErr = n.batcher.flush(ctx)
 	if read := n.options.Renewal.ReadOutboxes; read != nil {
-		n.outboxes = read(reading)
+		n.outboxes, n.unmeasured = read(reading)
 	}
 }
 

@@ -50,7 +50,7 @@ func (i *inbox) renewalOptions() Options { return i.renewalOptionsFor("doctrine:
 
 func (i *inbox) renewalOptionsFor(queueDSN string) Options {
 	config := connect.Config(i.t, i.url)
-	target := must.Get(queuescan.NewDoctrineTarget("failed", queueDSN, queuescan.Place{}, config)).Or(i.t)
+	target := queuescan.NewDoctrineTarget("failed", queueDSN, queuescan.Place{}, config)
 	target.InboxSchema = "public"
 	o := i.options()
 	o.Lease, o.Transports = blue, []string{"orders", "billing"}

@@ -114,7 +114,7 @@ func newRenewalModel(t *testing.T, server *pgtest.Server, d deployment, seed uin
 	}
 	m.leases = leasetable.New(contract, must.Get(dbschema.Inspect(t.Context(), m.conn, contract)).Or(t))
 
-	target := must.Get(queuescan.NewDoctrineTarget("failed", "doctrine://default", queuescan.Place{}, config)).Or(t)
+	target := queuescan.NewDoctrineTarget("failed", "doctrine://default", queuescan.Place{}, config)
 	requirement := redelivery.RequireWithRenewal([]redelivery.Transport{
 		{Name: "orders", Type: d.workQueue, Inbox: true, FailureTransport: "failed"},
 		{Name: "billing", Type: d.workQueue, Inbox: true, FailureTransport: "failed"},

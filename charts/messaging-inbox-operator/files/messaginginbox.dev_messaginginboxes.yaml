@@ -641,7 +641,7 @@ spec:
               suspend:
                 description: |-
                   suspend stops migrations, deletion and renewal, so Symfony may delete the records of
-                  waiting messages. The operator still reads the table and the brokers, and writes its retention
+                  waiting messages. The operator still reads the table, and writes its retention
                   lease to the table. To stop only deletion, use pruning.suspend.
                 type: boolean
               table:
@@ -1425,6 +1425,32 @@ spec:
                       the records of all readable messages.
                     format: date-time
                     type: string
+                  outboxes:
+                    description: outboxes are the outboxes as of the last run that
+                      scanned, most overdue first.
+                    items:
+                      description: ScannedOutbox describes an outbox at the time of
+                        the scan.
+                      properties:
+                        overdue:
+                          description: overdue is how long the oldest of those messages
+                            had been due.
+                          type: string
+                        transport:
+                          description: transport is the name of the outbox.
+                          type: string
+                        waiting:
+                          description: waiting is the number of messages that were
+                            due and not yet published.
+                          format: int64
+                          type: integer
+                      required:
+                      - overdue
+                      - transport
+                      - waiting
+                      type: object
+                    type: array
+                    x-kubernetes-list-type: atomic
                 type: object
               retention:
                 description: retention shows how long records are required and kept.

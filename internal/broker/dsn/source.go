@@ -25,6 +25,9 @@ func ParseSource(text string) Source {
 // means the same to every writer of a lease: a host name can mean another server in another cluster.
 func (s Source) InInboxDatabase() bool { return s.Server == "" }
 
+// IsStream reports whether the source is a Redis stream.
+func (s Source) IsStream() bool { return strings.HasPrefix(s.Name, "stream ") }
+
 // String returns the text form.
 func (s Source) String() string {
 	if s.InInboxDatabase() {

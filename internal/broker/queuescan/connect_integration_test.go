@@ -12,7 +12,6 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/internal/tlscert"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/certificates"
@@ -64,7 +63,7 @@ func expectIDs(t *testing.T, target Target, want []string) {
 
 func redisTarget(t *testing.T, dsn string, certificate *certificates.Certificate) Target {
 	t.Helper()
-	target, err := NewTarget("failed", redelivery.Redis, dsn, Place{Queue: "failed"})
+	target, err := NewRedisTarget("failed", dsn, Place{Queue: "failed"})
 	if err == nil && certificate != nil {
 		target.CA = tlscert.ParseCABundle(certificate.CA)
 	}
@@ -87,7 +86,7 @@ func TestScan_ReadsOtherDatabaseOverTLS(t *testing.T) {
 		VALUES ('{"message_id":"a"}', '', 'failed'), ('{"message_id":"b"}', '', 'other')`)
 	bare, _, _ := strings.Cut(url, "?")
 	target := func(url string) Target {
-		return must.Get(NewDoctrineTarget("failed", "", Place{}, connect.Config(t, url))).Or(t)
+		return NewDoctrineTarget("failed", "", Place{}, connect.Config(t, url))
 	}
 	expectFailure(t, target(bare+"?sslmode=verify-full"), `transport "failed"`, "untrusted CA")
 	expectIDs(t, target(url), []string{"a", "b"})
@@ -129,7 +128,7 @@ func TestScan_FindsStreamLikeSymfony(t *testing.T) {
 		"Unix socket":   server.SocketURL() + "?stream=failed",
 	} {
 		t.Run(name, func(t *testing.T) {
-			expectIDs(t, must.Get(NewTarget("failed", redelivery.Redis, dsn, Place{})).Or(t), ids)
+			expectIDs(t, must.Get(NewRedisTarget("failed", dsn, Place{})).Or(t), ids)
 		})
 	}
 }
@@ -164,7 +163,7 @@ func TestScan_ExplainsRedisFailures(t *testing.T) {
 		"ACL SETUSER onekey on >hunter2 ~failed +@all")
 	at := server.Address()
 	for name, test := range map[string]struct{ dsn, want string }{
-		"key of another type": {"redis://" + at + "/text", "has no stream text"},
+		"key of another type": {"redis://" + at + "/text", "the key text or text__queue has another type than Symfony uses: check queue.name"},
 		"wrong password":      {"redis://onekey:hunter2wrong@" + at + "/failed", "refused the user or the password"},
 		"XRANGE denied":       {"redis://noxrange:hunter2@" + at + "/failed", "grant it with ACL SETUSER (+xrange)"},
 		"ZREVRANGE denied":    {"redis://nozrevrange:hunter2@" + at + "/failed", "grant it with ACL SETUSER (+zrevrange)"},
@@ -174,7 +173,7 @@ func TestScan_ExplainsRedisFailures(t *testing.T) {
 		"not a sentinel":      {"redis://" + at + "/failed?sentinel=mymaster", "is not a sentinel: use the Sentinel port"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			expectFailure(t, must.Get(NewTarget("failed", redelivery.Redis, test.dsn, Place{})).Or(t), at, test.want)
+			expectFailure(t, must.Get(NewRedisTarget("failed", test.dsn, Place{})).Or(t), at, test.want)
 		})
 	}
 	t.Run("TLS on a plaintext port", func(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
@@ -17,14 +18,15 @@ const InboxDSN = "doctrine://default"
 
 // NewDoctrineTarget creates a Target for a table in the database of config. If config is the inbox's
 // own connection, doctrineDSN is the transport's doctrine:// DSN. Otherwise it must be empty.
-func NewDoctrineTarget(name, doctrineDSN string, place Place, config *postgres.Config) (Target, error) {
-	target, err := NewTarget(name, redelivery.Doctrine, doctrineDSN, place)
-	target.database = config
-	return target, err
+func NewDoctrineTarget(name, doctrineDSN string, place Place, config *postgres.Config) Target {
+	return Target{
+		Transport: name, Type: redelivery.Doctrine, Place: place,
+		dsn: dsn.Parse(doctrineDSN), database: config, inInboxDatabase: doctrineDSN != "",
+	}
 }
 
 // InInboxDatabase reports whether a Doctrine target uses the inbox's own connection.
-func (t Target) InInboxDatabase() bool { return t.rawURL != "" }
+func (t Target) InInboxDatabase() bool { return t.inInboxDatabase }
 
 // open connects to the database of a Doctrine target. The caller must close the pool.
 func (t Target) open(ctx context.Context) (*postgres.Pool, error) {

@@ -29,7 +29,7 @@ type explainedError struct{ message string }
 
 func (e *explainedError) Error() string { return e.message }
 
-func failed(format string, args ...any) error {
+func explainf(format string, args ...any) error {
 	return &explainedError{message: fmt.Sprintf(format, args...)}
 }
 
@@ -61,34 +61,34 @@ func explainNetwork(target Target, err error) error {
 		response   *egress.ResponseError
 	)
 	advice := func(general string) string { return egress.Current().UnreachableAdvice(target.hostname(), general) }
-	where := target.Broker()
+	where := target.Server()
 	if errors.As(err, &node) {
 		err = node.cause
 		where += node.suffix
 	}
 	if problem := describeTLSError(err); problem != "" {
-		return failed("%s: %s", where, problem)
+		return explainf("%s: %s", where, problem)
 	}
 	switch {
 	case errors.As(err, &refused):
-		return failed("%s: %s", where, refused)
+		return explainf("%s: %s", where, refused)
 	case errors.As(err, &response):
-		return failed("%s: %s", where, response)
+		return explainf("%s: %s", where, response)
 	case errors.As(err, &resolution) && !resolution.IsTimeout:
-		return failed("%s: the host name cannot be resolved", where)
+		return explainf("%s: the host name cannot be resolved", where)
 	case timedOut(err):
 		if master := target.masterName(); master != "" {
 			where += ", or the master " + master + " behind it,"
 		}
-		return failed("%s did not answer within %s: %s", where, target.timeout, advice("check its address and load"))
+		return explainf("%s did not answer within %s: %s", where, target.timeout, advice("check its address and load"))
 	case errors.As(err, &operation) && operation.Op == "dial":
-		return failed("%s: the connection was refused: %s", where, advice("check the host, port and any firewall"))
+		return explainf("%s: the connection was refused: %s", where, advice("check the host, port and any firewall"))
 	case errors.As(err, &operation), errors.Is(err, syscall.ECONNRESET), errors.Is(err, io.EOF),
 		errors.Is(err, io.ErrUnexpectedEOF):
-		return failed("%s: the connection was lost: check whether the port requires TLS or a client certificate",
+		return explainf("%s: the connection was lost: check whether the port requires TLS or a client certificate",
 			where)
 	case errors.Is(err, context.Canceled):
-		return failed("%s: the scan was canceled", where)
+		return explainf("%s: the scan was canceled", where)
 	default:
 		return invalidResponse(where)
 	}
@@ -97,7 +97,7 @@ func explainNetwork(target Target, err error) error {
 // invalidResponse never quotes the response. That would expose the output of an arbitrary server to
 // everyone who can read the resource.
 func invalidResponse(where string) error {
-	return failed("%s: the response is invalid: check that the URL points to a transport of type redis", where)
+	return explainf("%s: the response is invalid: check that the URL points to a Redis server", where)
 }
 
 func timedOut(err error) bool {
@@ -133,30 +133,30 @@ func explainDoctrine(target Target, err error) error {
 	if errors.As(err, &response) && !postgres.HidesRows(err) {
 		switch response.Code {
 		case "42703": // undefined_column
-			return failed("%s lacks %s of a Symfony Doctrine transport table: add it, or correct queue.table",
+			return explainf("%s lacks %s of a Symfony Doctrine transport table: add it, or correct queue.table",
 				table, missingColumn(response.Message))
 		case "42501": // insufficient_privilege
 			if len(name) == 2 && strings.Contains(response.Message, "for schema") {
-				return failed("the role may not read the messages: GRANT USAGE ON SCHEMA %s and GRANT SELECT ON %s to it",
+				return explainf("the role may not read the messages: GRANT USAGE ON SCHEMA %s and GRANT SELECT ON %s to it",
 					name[:1].Sanitize(), table)
 			}
-			return failed("the role may not read the messages: GRANT SELECT ON %s to it", table)
+			return explainf("the role may not read the messages: GRANT SELECT ON %s to it", table)
 		case "57014": // query_canceled
-			return failed("reading %s took too long: check the table's size and the server's load", table)
+			return explainf("reading %s took too long: check the table's size and the server's load", table)
 		}
 	}
 	failure := postgres.Classify(err)
 	_, inLogin := errors.AsType[*postgres.ConnectError](err)
 	switch {
 	case errors.Is(err, postgres.ErrNotFound):
-		return failed("%s has no table %s: run the application's migrations or messenger:setup-transports, or check queue.table",
-			target.Broker(), table)
+		return explainf("%s has no table %s: run the application's migrations or messenger:setup-transports, or check queue.table",
+			target.Server(), table)
 	case errors.Is(err, context.DeadlineExceeded) && !inLogin:
-		return failed("%s did not answer in time: check its load", target.Broker())
+		return explainf("%s did not answer in time: check its load", target.Server())
 	case failure.Reason == errclass.ReasonSchemaMismatch, failure.Reason == errclass.ReasonAmbiguousTable:
 		failure.Message += " (see queue.table)"
 	}
-	return failed("%s", failure.Message)
+	return explainf("%s", failure.Message)
 }
 
 var quotedColumn = regexp.MustCompile(`"(id|body|headers|queue_name|created_at|available_at|delivered_at)"`)
@@ -172,33 +172,33 @@ func missingColumn(message string) string {
 // The commands and error codes that may appear in messages. Other server text is never displayed.
 var (
 	deniedCommand = regexp.MustCompile(
-		`'(xinfo|xinfo\|groups|xrange|zrevrange|cluster|cluster\|slots|command|select)' command`)
+		`'(xinfo|xinfo\|groups|xpending|xrange|zrevrange|cluster|cluster\|slots|command|select)' command`)
 	redisCode = regexp.MustCompile(`^(LOADING|BUSY|MASTERDOWN|MISCONF|OOM|READONLY|TRYAGAIN|DENIED)\b`)
 )
 
 // explainRedis converts the text of an error reply into a message.
 func explainRedis(target Target, reply string) error {
-	broker := target.Broker()
+	server := target.Server()
 	stream, delayed := target.streamKeys()
 	code, _, _ := strings.Cut(reply, " ")
 	switch command := deniedCommand.FindStringSubmatch(reply); {
 	case code == "WRONGTYPE":
-		return failed("%s has no stream %s: check queue.name, or run messenger:setup-transports",
-			broker, stream)
+		return explainf("%s: the key %s or %s has another type than Symfony uses: check queue.name",
+			server, stream, delayed)
 	case code == "WRONGPASS", code == "NOAUTH", strings.HasPrefix(reply, "ERR AUTH"):
-		return failed("%s refused the user or the password: correct the DSN", broker)
+		return explainf("%s refused the user or the password: correct the DSN", server)
 	case code == "NOPERM" && command != nil:
-		return failed("%s: a command is denied: grant it with ACL SETUSER (+%s)", broker, command[1])
+		return explainf("%s: a command is denied: grant it with ACL SETUSER (+%s)", server, command[1])
 	case code == "NOPERM":
-		return failed("%s: a key is denied: grant it with ACL SETUSER (~%s ~%s)", broker, stream, delayed)
+		return explainf("%s: a key is denied: grant it with ACL SETUSER (~%s ~%s)", server, stream, delayed)
 	case code == "CLUSTERDOWN":
-		return failed("%s: some cluster slots have no node: check redis-cli cluster info", broker)
+		return explainf("%s: some cluster slots have no node: check redis-cli cluster info", server)
 	case strings.Contains(reply, "cluster support disabled"):
-		return failed("%s is not a cluster: use a single host in the DSN", broker)
+		return explainf("%s is not a cluster: use a single host in the DSN", server)
 	case code == "MOVED":
-		return failed("%s is a cluster node: list several hosts in the DSN, as in redis://a:6379,redis://b:6379/stream",
-			broker)
+		return explainf("%s is a cluster node: list several hosts in the DSN, as in redis://a:6379,redis://b:6379/stream",
+			server)
 	default:
-		return failed("%s returned %s: see its log", broker, cmp.Or(redisCode.FindString(reply), "an error"))
+		return explainf("%s returned %s: see its log", server, cmp.Or(redisCode.FindString(reply), "an error"))
 	}
 }

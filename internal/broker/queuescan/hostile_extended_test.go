@@ -39,10 +39,11 @@ func TestScan_FailsOnHostileRedis(t *testing.T) {
 	retained := hostile.PeakLiveHeap(func() {
 		var scans sync.WaitGroup
 		for name, target := range targets {
+			target.largestReply = 4 << 20 // The scans run at once, and share maxRetainedBytes.
 			scans.Go(func() {
 				_, err := Scan(t.Context(), []Target{target}, func(Message) error { return nil })
 				text := fmt.Sprint(err)
-				namesServer := strings.Contains(text, `transport "failed"`) && strings.Contains(text, target.Broker())
+				namesServer := strings.Contains(text, `transport "failed"`) && strings.Contains(text, target.Server())
 				leaks := strings.Contains(text, "banner") || strings.Contains(text, "hunter")
 				if !namesServer || leaks {
 					t.Errorf("%s: %v", name, err)

@@ -10,7 +10,6 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -22,11 +21,14 @@ import (
 func describeOutboxes(t *testing.T, targets ...OutboxTarget) string {
 	t.Helper()
 	var lines []string
-	for _, outbox := range ReadOutboxes(t.Context(), targets) {
+	outboxes, unmeasured := ReadOutboxes(t.Context(), targets)
+	for _, outbox := range outboxes {
 		lines = append(lines, fmt.Sprintf("%s: %d waiting, %dh", outbox.Transport, outbox.Waiting, outbox.OverdueSeconds/3600))
 	}
-	return strings.Join(lines, "; ")
+	return strings.Join(append(lines, unmeasured...), "; ")
 }
+
+const notMeasured = `Outbox "outbox" is not measured: `
 
 // outboxDatabase returns a database whose messages were all created ten days ago.
 func outboxDatabase(t *testing.T) string {
@@ -44,7 +46,7 @@ func outboxDatabase(t *testing.T) string {
 
 func tableOutbox(t *testing.T, url, transport, queue string) OutboxTarget {
 	t.Helper()
-	target := must.Get(NewDoctrineTarget(transport, InboxDSN, Place{Queue: queue}, connect.Config(t, url))).Or(t)
+	target := NewDoctrineTarget(transport, InboxDSN, Place{Queue: queue}, connect.Config(t, url))
 	return OutboxTarget{Target: target}
 }
 
@@ -64,8 +66,16 @@ func TestReadOutboxes_CountsDueRowsOfItsQueue(t *testing.T) {
 	} {
 		target := tableOutbox(t, url, test.transport, test.queue)
 		target.SharesTable = test.sharesTable
+		target.DeclaredQueues = []string{"events", "delayed"}
 		must.Equal(t, describeOutboxes(t, target), test.want, name)
 	}
+}
+
+func TestReadOutboxes_AsksForQueueNameIfTableHasUndeclaredQueue(t *testing.T) {
+	target := tableOutbox(t, outboxDatabase(t), "outbox", "")
+	target.SharesTable = true
+	must.Equal(t, describeOutboxes(t, target),
+		notMeasured+`its rows in "messenger_messages" cannot be told from the others: set queue.name to its queue_name`)
 }
 
 func TestReadOutboxes_ReturnsMostOverdueFirst(t *testing.T) {
@@ -75,16 +85,17 @@ func TestReadOutboxes_ReturnsMostOverdueFirst(t *testing.T) {
 }
 
 func TestReadOutboxes_DependsOnPrivilegesButNotOnTimeZone(t *testing.T) {
+	const noColumn = notMeasured + `available_at of "messenger_messages" cannot be read`
 	const grant = "GRANT SELECT ON messenger_messages TO {role}; "
 	for name, test := range map[string]struct{ setUp, want string }{
 		"time zone":          {grant + "ALTER ROLE {role} SET timezone = 'Asia/Tokyo'", "outbox: 2 waiting, 2h"},
-		"no column":          {grant + "ALTER TABLE messenger_messages DROP available_at", ""},
-		"no privilege":       {"GRANT SELECT (id, queue_name, created_at, headers, body) ON messenger_messages TO {role}", ""},
-		"row-level security": {grant + "ALTER TABLE messenger_messages ENABLE ROW LEVEL SECURITY", ""},
+		"no column":          {grant + "ALTER TABLE messenger_messages DROP available_at", noColumn},
+		"no privilege":       {"GRANT SELECT (id, queue_name, created_at, headers, body) ON messenger_messages TO {role}", noColumn},
+		"row-level security": {grant + "ALTER TABLE messenger_messages ENABLE ROW LEVEL SECURITY", notMeasured},
 	} {
 		t.Run(name, func(t *testing.T) {
 			role := pgtest.NewRole(t, outboxDatabase(t), test.setUp)
-			must.Equal(t, describeOutboxes(t, tableOutbox(t, role.URL, "outbox", "events")), test.want)
+			must.Contain(t, describeOutboxes(t, tableOutbox(t, role.URL, "outbox", "events")), test.want)
 		})
 	}
 }
@@ -93,7 +104,7 @@ func TestReadOutboxes_CountsDueAndUnacknowledgedRedisMessages(t *testing.T) {
 	ctx := t.Context()
 	broker := brokers.RunRedis(t)
 	client := brokers.Dial(t, broker.URL())
-	target := must.Get(NewTarget("outbox", redelivery.Redis, broker.URL()+"/events", Place{})).Or(t)
+	target := must.Get(NewRedisTarget("outbox", broker.URL()+"/events", Place{})).Or(t)
 	target.timeout = time.Minute
 	expect := func(want, state string) {
 		t.Helper()
@@ -128,11 +139,15 @@ func TestReadOutboxes_CountsDueAndUnacknowledgedRedisMessages(t *testing.T) {
 	expect("outbox: 1 waiting, 2h", "delayed and due")
 
 	do("XGROUP", "CREATE", "events", "other", "0")
-	expect("", "several groups, and the DSN names neither")
+	expect(notMeasured+"the stream events has several groups, and none is named symfony: name the relay's group in the DSN",
+		"several groups, and the DSN names neither")
 
 	do("XGROUP", "CREATE", "events", "symfony", "$")
 	expect("outbox: 1 waiting, 2h", "several groups, including that of the DSN")
 
-	do("ACL", "SETUSER", "default", "-xinfo")
-	expect("", "refused command")
+	do("XADD", "events", "*", "message", "c")
+	read.Group = "symfony"
+	must.Succeed(t, client.XReadGroup(ctx, read).Err())
+	do("ACL", "SETUSER", "default", "-xpending")
+	expect(notMeasured+target.Server()+": a command is denied: grant it with ACL SETUSER (+xpending)", "refused command")
 }

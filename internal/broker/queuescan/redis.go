@@ -49,9 +49,9 @@ func (t Target) keyspace() string {
 		selectors.Set("sentinel_master", master)
 	}
 	if len(selectors) == 0 {
-		return t.Broker()
+		return t.Server()
 	}
-	return t.Broker() + "?" + selectors.Encode()
+	return t.Server() + "?" + selectors.Encode()
 }
 
 func (t Target) databaseNumber() (int, error) { return strconv.Atoi(t.option("dbindex", "0")) }

@@ -22,11 +22,11 @@ func init() { redis.SetLogger(discardLogger{}) }
 func newRedis(target Target) (redis.UniversalClient, error) {
 	addresses := redisAddresses(target)
 	if len(addresses) == 0 {
-		return nil, failed("the DSN names no host: expected redis://host:6379/stream/group")
+		return nil, explainf("the DSN names no host: expected redis://host:6379/stream/group")
 	}
 	database, err := target.databaseNumber()
 	if err != nil {
-		return nil, failed("dbindex in the DSN is not a number")
+		return nil, explainf("dbindex in the DSN is not a number")
 	}
 	user, password := target.dataLogin()
 	options := target.redisOptions(addresses[0], user, password)
@@ -70,7 +70,7 @@ func (t Target) recoverPanic(next redis.ProcessHook) redis.ProcessHook {
 	return func(ctx context.Context, command redis.Cmder) (err error) {
 		defer func() {
 			if recover() != nil {
-				err = invalidResponse(t.Broker())
+				err = invalidResponse(t.Server())
 			}
 		}()
 		return next(ctx, command)

@@ -37,7 +37,7 @@ func (t Target) dialRedis(ctx context.Context, _, address string) (net.Conn, err
 		}
 		conn = encrypted
 	}
-	return newRESPConn(conn, t.LargestReply), nil
+	return newRESPConn(conn, t.largestReply), nil
 }
 
 // usesRedisTLS follows Symfony, where the scheme or any ssl[...] option enables TLS.
@@ -144,23 +144,23 @@ const maxSentinelReplyBytes = 64 << 10
 // askSentinel returns the master's address. Errors never quote the reply, which could echo the password.
 func (t Target) askSentinel(ctx context.Context, address string) (string, error) {
 	user, password := t.sentinelLogin()
-	t.LargestReply = maxSentinelReplyBytes
+	t.largestReply = maxSentinelReplyBytes
 	client := redis.NewSentinelClient(t.redisOptions(address, user, password).Simple())
 	defer func() { _ = client.Close() }()
 	client.AddHook(commandHook(t.recoverPanic))
 	found, err := client.GetMasterAddrByName(ctx, t.masterName()).Result()
 	switch {
 	case errors.Is(err, redis.Nil):
-		return "", failed("%s: the sentinels know no master named %s: correct sentinel_master in the DSN",
-			t.Broker(), t.masterName())
+		return "", explainf("%s: the sentinels know no master named %s: correct sentinel_master in the DSN",
+			t.Server(), t.masterName())
 	case redis.HasErrorPrefix(err, "unknown command"):
-		return "", failed("%s is not a sentinel: use the Sentinel port, usually 26379", t.Broker())
+		return "", explainf("%s is not a sentinel: use the Sentinel port, usually 26379", t.Server())
 	case redis.HasErrorPrefix(err, "NOAUTH"), redis.HasErrorPrefix(err, "WRONGPASS"):
-		return "", failed("%s: the sentinels refuse the login: correct the DSN's auth option, or set the transport's sentinel-password",
-			t.Broker())
+		return "", explainf("%s: the sentinels refuse the login: correct the DSN's auth option, or set the transport's sentinel-password",
+			t.Server())
 	case redis.HasErrorPrefix(err, "NOPERM"):
-		return "", failed("%s: the sentinels deny a command: grant +sentinel|get-master-addr-by-name",
-			t.Broker())
+		return "", explainf("%s: the sentinels deny a command: grant +sentinel|get-master-addr-by-name",
+			t.Server())
 	case err != nil:
 		return "", err
 	case len(found) != 2:

@@ -72,8 +72,8 @@ func (c *respConn) inspect(arrived []byte) (err error) {
 }
 
 const (
-	// maxReplyBytes limits a Redis reply.
-	maxReplyBytes = 4 << 20
+	// maxReplyBytes limits a Redis reply, and so the largest message that a scan reads.
+	maxReplyBytes = 16 << 20
 	// maxRESPLineBytes limits a RESP line: an error, status, integer or length.
 	maxRESPLineBytes = 8 << 10
 	// maxRESPDepth limits the nesting of arrays.

@@ -46,7 +46,7 @@ func TestRESPConn_EnforcesLimitsAtAnyChunkSize(t *testing.T) {
 
 // inspectChunks feeds the stream to a respConn in chunks, until the first error.
 func inspectChunks(stream string, chunk int) (*respConn, error) {
-	connection := newRESPConn(nil, 0)
+	connection := newRESPConn(nil, 4<<20)
 	for rest := []byte(stream); len(rest) > 0; {
 		next := min(chunk, len(rest))
 		if err := connection.inspect(rest[:next]); err != nil {

@@ -49,7 +49,7 @@ type Message struct {
 	// Unreadable reports that the message may have an id that is not in IDs.
 	Unreadable bool
 	// InWorkQueue reports that Queue is known not to be the queue of a target, because every target
-	// in the message's table names another queue.
+	// in the message's table names another queue. ScanOtherTables sets it for every declared table.
 	InWorkQueue bool
 	// Transport is the only target whose queue holds the message. It is empty if that is not known.
 	Transport string

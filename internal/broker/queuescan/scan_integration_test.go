@@ -15,7 +15,6 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/messaginginbox/operator/internal/broker/dsn"
-	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -47,8 +46,8 @@ func newTable(t *testing.T, messages ...[2]string) (Target, *pgx.Conn) {
 // doctrineTarget returns the queue "failed" of a database.
 func doctrineTarget(t testing.TB, url string) Target {
 	t.Helper()
-	return must.Get(NewDoctrineTarget("failed", "doctrine://default?queue_name=failed", Place{},
-		connect.Config(t, url))).Or(t)
+	return NewDoctrineTarget("failed", "doctrine://default?queue_name=failed", Place{},
+		connect.Config(t, url))
 }
 
 // newStream creates a Redis failure transport.
@@ -155,7 +154,7 @@ func TestScan_ReadsTheStartOfOversizedMessages(t *testing.T) {
 
 func TestScan_ContinuesAfterOversizedRedisMessages(t *testing.T) {
 	failed, client := newStream(t)
-	failed.LargestReply = 100_000
+	failed.largestReply = 100_000
 	huge := strings.Repeat("x", 200_000)
 	entry := func(id string) string { return `{"body":"{}","headers":{"message_id":"` + id + `"}}` }
 	for n, message := range []string{huge, entry("a"), huge + "1", huge + "2", entry("b"), huge + "3"} {
@@ -193,25 +192,25 @@ func TestScan_RefusesToGuessStream(t *testing.T) {
 	entry := &redis.XAddArgs{Stream: "messages", Values: []any{"message", symfony.Entry(symfony.JSON("42"))}}
 	must.Succeed(t, client.XAdd(t.Context(), entry).Err())
 	server := "redis://" + client.Options().Addr
-	target := func(dsn string, place Place) Target {
-		return must.Get(NewTarget("failed", redelivery.Redis, dsn, place)).Or(t)
+	target := func(url string, place Place) Target {
+		return must.Get(NewRedisTarget("failed", url, place)).Or(t)
 	}
 
-	for _, dsn := range []string{server, server + "/messages", server + "/messages/symfony", server + "?stream=messages"} {
+	for _, url := range []string{server, server + "/messages", server + "/messages/symfony", server + "?stream=messages"} {
 		var ids []string
-		sources, err := Scan(t.Context(), []Target{target(dsn, Place{})}, func(m Message) error { ids = m.IDs; return nil })
+		sources, err := Scan(t.Context(), []Target{target(url, Place{})}, func(m Message) error { ids = m.IDs; return nil })
 		must.Fail(t, err, "default stream messages", "queue.name")
-		must.Equal(t, errors.As(err, new(*UnreadError)), false, "the scan has failed", dsn)
-		must.Equal(t, len(sources), 0, "complete sources", dsn)
+		must.Equal(t, errors.As(err, new(*UnreadError)), false, "the scan has failed", url)
+		must.Equal(t, len(sources), 0, "complete sources", url)
 		must.EqualList(t, ids, []string{"42"})
-		mustScan(t, target(dsn, Place{Queue: "messages"}))
+		mustScan(t, target(url, Place{Queue: "messages"}))
 	}
 }
 
 func TestScan_FailsOnUnreadableQueue(t *testing.T) {
 	failed, conn := newTable(t)
 	pgtest.Execute(t, conn, `DROP TABLE messenger_messages`)
-	down := must.Get(NewTarget("failed", redelivery.Redis, "redis://:hunter2@127.0.0.1:1/failed", Place{})).Or(t)
+	down := must.Get(NewRedisTarget("failed", "redis://:hunter2@127.0.0.1:1/failed", Place{})).Or(t)
 	expectFailure(t, failed, `has no table "messenger_messages"`)
 	expectFailure(t, down, "127.0.0.1:1: the connection was refused")
 }

@@ -8,7 +8,7 @@ import (
 )
 
 func TestScan_FailsForTypeWithoutScanner(t *testing.T) {
-	target := must.Get(NewTarget("failed", redelivery.Beanstalkd, "beanstalkd://127.0.0.1:1", Place{})).Or(t)
+	target := Target{Transport: "failed", Type: redelivery.Beanstalkd}
 	_, err := Scan(t.Context(), []Target{target}, nil)
 	must.Fail(t, err, `scan transport "failed": a queue of type beanstalkd cannot be scanned`)
 }

@@ -48,12 +48,12 @@ func scanStream(ctx context.Context, target Target, details bool, visit func(Mes
 		_, err = scanEntries(ctx, client, stream, next, visitEntry)
 	}
 	if replica {
-		return source, failed("%s is a replica and may lack messages: point the URL at its master", target.Broker())
+		return source, explainf("%s is a replica and may lack messages: point the URL at its master", target.Server())
 	}
 	// Symfony's default stream is usually the work queue. It exists, so its scan would look complete,
 	// and permit deleting the records of the failed messages.
 	if err == nil && target.assumesDefaultStream() {
-		return source, failed("the DSN selects Symfony's default stream %s, which is usually the work queue: "+
+		return source, explainf("the DSN selects Symfony's default stream %s, which is usually the work queue: "+
 			"set queue.name to the name of the transport's stream", stream)
 	}
 	if err == nil && next == "-" {

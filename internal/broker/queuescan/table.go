@@ -113,7 +113,7 @@ func tableSource(target Target, quoted string) dsn.Source {
 	if target.InInboxDatabase() {
 		return dsn.ParseSource(name) // Whatever its name, the source must equal the one parsed from a report.
 	}
-	return dsn.Source{Name: name, Server: target.Broker()}
+	return dsn.Source{Name: name, Server: target.Server()}
 }
 
 // nameLockHolders replaces a lock timeout with a failure that names the blocking sessions, if it finds them.

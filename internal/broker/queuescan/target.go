@@ -36,17 +36,16 @@ type Target struct {
 	Place Place
 	// InboxSchema is the schema of the inbox table, if known. See holdTable.
 	InboxSchema string
-	// LargestReply limits the size of a Redis reply, in bytes. If 0, the limit is 4 MiB.
-	LargestReply int64
 	// Limits apply to the connections of a Doctrine transport.
 	Limits postgres.Limits
 	// Access is ignored for Doctrine transports, whose postgres.Config has the same settings.
 	Access
 
-	rawURL   string
-	dsn      *dsn.DSN
-	database *postgres.Config // set for Doctrine transports
-	timeout  time.Duration    // redisTimeout, except in tests
+	inInboxDatabase bool
+	largestReply    int64 // limits a Redis reply, in bytes; 0 means maxReplyBytes
+	dsn             *dsn.DSN
+	database        *postgres.Config // set for Doctrine transports
+	timeout         time.Duration    // redisTimeout, except in tests
 }
 
 // Access holds the parts of a Redis connection that do not come from its URL. All are optional.
@@ -63,32 +62,25 @@ func (a Access) tlsConfig() *tls.Config {
 	return &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: a.CA.Pool(), GetClientCertificate: a.Client.TLS}
 }
 
-// NewTarget creates a Target from a transport's DSN. For Doctrine, use NewDoctrineTarget.
-func NewTarget(name string, transportType redelivery.Type, rawURL string, place Place) (Target, error) {
+// NewRedisTarget creates a Target from the DSN of a Redis transport.
+func NewRedisTarget(name, rawURL string, place Place) (Target, error) {
 	rawURL = strings.TrimSpace(rawURL)
-	target := Target{
-		Transport: name, Type: transportType, Place: place, rawURL: rawURL, dsn: dsn.Parse(rawURL),
-		timeout: redisTimeout,
-	}
-	needsURL := transportType != redelivery.Doctrine // Doctrine's DSN is optional and has no credentials.
-	if needsURL && isAmbiguous(rawURL) {
-		return Target{}, failed(
+	parsed := dsn.Parse(rawURL)
+	switch {
+	case isAmbiguous(rawURL):
+		return Target{}, explainf(
 			"the URL is ambiguous: in a user name, password or option write @ as %%40, / as %%2F, ? as %%3F, " +
 				"# as %%23 and , as %%2C")
+	case parsed.Type != redelivery.Redis:
+		return Target{}, explainf("the URL is not valid for a transport of type redis: use the transport's DSN")
+	case parsed.HasInvalidPort():
+		return Target{}, explainf("the URL's port is not a number: check that the URL is complete")
 	}
-	fitsType := target.dsn.Type == transportType
-	if needsURL && !fitsType {
-		return Target{}, failed(
-			"the URL is not valid for a transport of type %s: use the transport's DSN", transportType)
-	}
-	if needsURL && target.dsn.HasInvalidPort() {
-		return Target{}, failed("the URL's port is not a number: check that the URL is complete")
-	}
-	return target, nil
+	return Target{Transport: name, Type: redelivery.Redis, Place: place, dsn: parsed, timeout: redisTimeout}, nil
 }
 
-// Broker returns the broker's address without credentials.
-func (t Target) Broker() string {
+// Server returns the address of the Redis or PostgreSQL server, without credentials.
+func (t Target) Server() string {
 	if t.database != nil {
 		return t.database.String()
 	}
@@ -98,8 +90,8 @@ func (t Target) Broker() string {
 // hostname returns the URL's host without its port.
 func (t Target) hostname() string { return (&url.URL{Host: t.dsn.Host}).Hostname() }
 
-// String returns the transport name and broker address, without credentials.
-func (t Target) String() string { return t.Transport + " at " + t.Broker() }
+// String returns the transport name and server address, without credentials.
+func (t Target) String() string { return t.Transport + " at " + t.Server() }
 
 // GoString is String, so that %#v is redacted too.
 func (t Target) GoString() string { return t.String() }

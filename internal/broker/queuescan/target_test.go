@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -16,12 +15,11 @@ func TestNewTarget_RejectsAmbiguousURL(t *testing.T) {
 		"redis://app:hunter,2@redis:6379/s", "rediss://hunter/2@redis", "redis://redis?auth=a,hunter2",
 		"redis://a:6379,redis://app:hunter#2@b:6379",
 	} {
-		_, err := NewTarget("orders", redelivery.Redis, url, Place{})
+		_, err := NewRedisTarget("orders", url, Place{})
 		must.Fail(t, err, "in a user name, password or option write @ as %40")
 		must.Equal(t, strings.Contains(err.Error(), "hunter"), false, url)
 	}
-	must.Get(NewTarget("orders", redelivery.Redis, "redis://a:6379,redis://app:hunter2@b:6379/orders", Place{})).Or(t)
-	must.Get(NewTarget("orders", redelivery.Doctrine, "doctrine://default?queue_name=orders@shop", Place{})).Or(t)
+	must.Get(NewRedisTarget("orders", "redis://a:6379,redis://app:hunter2@b:6379/orders", Place{})).Or(t)
 }
 
 func TestTarget_Keyspace(t *testing.T) {
@@ -37,7 +35,7 @@ func TestTarget_Keyspace(t *testing.T) {
 		"redis://mq:26379/failed?sentinel_master=shop":              "redis://mq:26379?sentinel_master=shop",
 		"redis://mq:26379/failed?sentinel=shop&dbindex=2":           "redis://mq:26379?dbindex=2&sentinel_master=shop",
 	} {
-		must.Equal(t, must.Get(NewTarget("failed", redelivery.Redis, url, Place{})).Or(t).keyspace(), want)
+		must.Equal(t, must.Get(NewRedisTarget("failed", url, Place{})).Or(t).keyspace(), want)
 	}
 }
 
@@ -62,10 +60,10 @@ func dsnForms(schemes ...string) []string {
 	return forms
 }
 
-// scanOutput returns all printable text about a Redis server that is down, or the error of NewTarget.
+// scanOutput returns all printable text about a Redis server that is down, or the error of NewRedisTarget.
 func scanOutput(t *testing.T, url string) string {
 	t.Helper()
-	target, err := NewTarget("orders", redelivery.Redis, url, Place{})
+	target, err := NewRedisTarget("orders", url, Place{})
 	if err != nil {
 		return err.Error()
 	}

@@ -123,8 +123,8 @@ func (f *fixture) observe(t *testing.T) string {
 
 // scan reads the failed messages as a pruning run does.
 func (f *fixture) scan(t *testing.T, config *postgres.Config) string {
-	target := must.Get(queuescan.NewDoctrineTarget("failed", "doctrine://default?queue_name=failed",
-		queuescan.Place{}, config)).Or(t)
+	target := queuescan.NewDoctrineTarget("failed", "doctrine://default?queue_name=failed",
+		queuescan.Place{}, config)
 	if _, err := queuescan.Scan(t.Context(), []queuescan.Target{target}, func(queuescan.Message) error { return nil }); err != nil {
 		return err.Error()
 	}

@@ -35,12 +35,9 @@ func (a *auditor) scanQueues(ctx context.Context, config *postgres.Config) error
 		if a.hasRead(table) {
 			continue
 		}
-		target, err := queuescan.NewDoctrineTarget(table, "doctrine://default", found.Place(table), config)
-		if err != nil {
-			return err
-		}
+		target := queuescan.NewDoctrineTarget(table, "doctrine://default", found.Place(table), config)
 		failedBefore := a.failed
-		err = a.scan(ctx, target)
+		err := a.scan(ctx, target)
 		checksManifest := a.options.Targets != nil && a.options.List == nil
 		hasFailedMessages := a.failed > failedBefore
 		_, named := found.Named[table]

@@ -47,6 +47,9 @@ func ForPrune(d *policy.Decision) Config {
 	prune.ExcludedTables, prune.WorkTables = policy.DoctrineTables(&d.Spec, d.SchemaName)
 	prune.FailureQueues = policy.FailureQueues(&d.Spec)
 	prune.Outboxes = scannedOutboxes(&d.Spec)
+	if len(prune.Outboxes) > 0 {
+		prune.DeclaredQueues = declaredQueues(&d.Spec)
+	}
 	prune.NamedTables = policy.NamedTables(&d.Spec)
 	for i := range d.Spec.Transports {
 		if t := &d.Spec.Transports[i]; !t.BatchHandlers && slices.Contains(prune.Transports, string(t.Name)) {

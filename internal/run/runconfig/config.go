@@ -74,6 +74,8 @@ type Prune struct {
 	FailureQueues []string `json:"failureQueues,omitempty"`
 	// Outboxes are the Queues whose overdue messages are reported.
 	Outboxes []Outbox `json:"outboxes,omitempty"`
+	// DeclaredQueues are the values of queue_name that are assumed to belong to a transport. Only Outboxes need them.
+	DeclaredQueues []string `json:"declaredQueues,omitempty"`
 	// After Queues, the other queue tables of the inbox's schema are scanned. See policy.DoctrineTables.
 	ExcludedTables []string `json:"excludedTables,omitempty"`
 	WorkTables     []string `json:"workTables,omitempty"`

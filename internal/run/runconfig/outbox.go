@@ -42,3 +42,14 @@ func unqualifiedTable(t *v1alpha1.Transport) string {
 	table := cmp.Or(string(queue.Table), "messenger_messages")
 	return table[strings.LastIndex(table, ".")+1:]
 }
+
+// declaredQueues returns each transport's queue.name, or else its own name.
+func declaredQueues(spec *v1alpha1.MessagingInboxSpec) []string {
+	var names []string
+	for i := range spec.Transports {
+		transport := &spec.Transports[i]
+		queue := cmp.Or(transport.Queue, &v1alpha1.QueueSpec{})
+		names = append(names, cmp.Or(queue.Name, string(transport.Name)))
+	}
+	return names
+}

@@ -13,9 +13,6 @@ import (
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 )
 
-// maxRedisMessage is the size in bytes of the largest Redis message that a scan reads.
-const maxRedisMessage = 16 << 20
-
 // pruneLimits apply to all connections of a pruning run.
 func pruneLimits() postgres.Limits { return postgres.Limits{ApplicationName: "messaging-inbox prune"} }
 
@@ -70,7 +67,7 @@ func prunerOptions(config runconfig.Config, env runconfig.Connections, missingTa
 				sources, err := queuescan.Scan(ctx, targets, visit)
 				return sources, cmp.Or(unresolved, err)
 			},
-			ReadOutboxes: func(ctx context.Context) []queuescan.Outbox {
+			ReadOutboxes: func(ctx context.Context) ([]queuescan.Outbox, []string) {
 				return queuescan.ReadOutboxes(ctx, outboxTargets(config, env))
 			},
 			ScanUndeclared: func(ctx context.Context, read []string, visit func(queuescan.Message) error) ([]dsn.Source, error) {
@@ -103,7 +100,6 @@ func ScanTargets(
 			continue
 		}
 		target.Limits = limits
-		target.LargestReply = maxRedisMessage
 		targets = append(targets, target)
 	}
 	return targets, firstErr
@@ -116,7 +112,9 @@ func outboxTargets(config runconfig.Config, env runconfig.Connections) []queuesc
 	for _, target := range targets {
 		for _, outbox := range config.Prune.Outboxes {
 			if outbox.Transport == target.Transport {
-				outboxes = append(outboxes, queuescan.OutboxTarget{Target: target, SharesTable: outbox.SharesTable})
+				outboxes = append(outboxes, queuescan.OutboxTarget{
+					Target: target, SharesTable: outbox.SharesTable, DeclaredQueues: config.Prune.DeclaredQueues,
+				})
 			}
 		}
 	}

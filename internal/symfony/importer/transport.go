@@ -169,10 +169,11 @@ func intOrString(number float64) any {
 // find no waiting message, and so permit deleting records that are still needed.
 func (r *Result) importQueue(s *section, t *messenger.Transport) {
 	isWorkQueue := !r.config.IsFailureTransport(t) && !r.config.IsOutbox(t)
+	runsCanScan := r.Unsupported == nil // Runs need an inbox in PostgreSQL.
 	switch {
 	case t.Type == redelivery.Doctrine:
 		r.importDoctrineQueue(s, t)
-	case t.Type == redelivery.Redis && !isWorkQueue && r.Unsupported == nil:
+	case t.Type == redelivery.Redis && !isWorkQueue && runsCanScan:
 		r.importRedisQueue(s, t)
 	}
 }

@@ -11,18 +11,14 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// QueueName returns the queue, stream or tube that the transport consumes. The result is null for AMQP,
-// which can have several queues, and for types whose option is unknown.
+// QueueName returns the queue of a Doctrine transport or the stream of a Redis transport. The result is
+// null for other types.
 func (t *Transport) QueueName() Value {
 	switch t.Type {
 	case redelivery.Doctrine:
 		return t.optionOr("queue_name", "default")
 	case redelivery.Redis:
 		return t.optionOr("stream", "messages")
-	case redelivery.SQS:
-		return t.optionOr("queue_name", "messages")
-	case redelivery.Beanstalkd:
-		return t.optionOr("tube_name", "default")
 	default:
 		return Value{}
 	}
@@ -42,8 +38,10 @@ func (t *Transport) queueKeys() []queueKey {
 		return []queueKey{{name: name, table: t.QueueTable().text}}
 	case redelivery.Redis:
 		return []queueKey{{name: name, group: t.optionOr("group", "symfony").text}}
-	case redelivery.SQS, redelivery.Beanstalkd:
-		return []queueKey{{name: name}}
+	case redelivery.SQS:
+		return []queueKey{{name: t.optionOr("queue_name", "messages").text}}
+	case redelivery.Beanstalkd:
+		return []queueKey{{name: t.optionOr("tube_name", "default").text}}
 	case redelivery.AMQP:
 		var keys []queueKey
 		seen := map[string]bool{}

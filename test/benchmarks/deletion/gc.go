@@ -175,10 +175,7 @@ func (b *benchmark) passDay(ctx context.Context, conn *pgx.Conn, s setup) error 
 	if err != nil {
 		return err
 	}
-	queue, err := queuescan.NewDoctrineTarget("failed", "doctrine://default", queuescan.Place{}, config)
-	if err != nil {
-		return err
-	}
+	queue := queuescan.NewDoctrineTarget("failed", "doctrine://default", queuescan.Place{}, config)
 	options := pruneOptions(1, time.Minute)
 	options.Lease = lease.ID("benchmark", "orders")
 	options.Renewal = &pruner.Renewal{
