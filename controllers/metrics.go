@@ -29,7 +29,7 @@ func snapshotOf(d *policy.Decision, now time.Time) *metrics.Snapshot {
 	status := &d.Status
 	snapshot := &metrics.Snapshot{
 		Table:      tableSnapshot(status.Table, d.History),
-		Renewal:    renewalSnapshot(inbox, d.Renewal.Policy.Interval),
+		Renewal:    renewalSnapshot(inbox, d.Renewal.Rule.Threshold),
 		Conditions: map[string]float64{},
 		Transports: transportSnapshots(inbox, now),
 	}
@@ -50,7 +50,7 @@ func snapshotOf(d *policy.Decision, now time.Time) *metrics.Snapshot {
 	}
 	for _, w := range status.Warnings {
 		snapshot.Warnings = append(snapshot.Warnings,
-			metrics.Warning{Reason: w.Reason, Subject: w.Subject, Critical: w.Critical, HoldsDeletion: w.HoldsDeletion})
+			metrics.Warning{Reason: w.Reason, Subject: w.Subject, Critical: w.Critical})
 	}
 	if pruning := status.Pruning; pruning != nil {
 		snapshot.Pruning = metrics.Pruning{RowsDeleted: pruning.RowsDeleted, NextRun: instant(pruning.NextRun)}
@@ -66,11 +66,14 @@ func snapshotOf(d *policy.Decision, now time.Time) *metrics.Snapshot {
 	return snapshot
 }
 
-func renewalSnapshot(inbox *v1alpha1.MessagingInbox, interval time.Duration) metrics.Renewal {
+func renewalSnapshot(inbox *v1alpha1.MessagingInbox, threshold time.Duration) metrics.Renewal {
 	status := inbox.Status.Renewal
 	if status == nil {
 		return metrics.Renewal{}
 	}
+	// A scan is overdue after 2h15m by default, which tolerates one failed hourly run. Like the threshold, that
+	// time shrinks with maxDowntime.
+	interval := max(threshold*3/16, time.Second)
 	renewal := metrics.Renewal{
 		LastScan: instant(status.LastScan),
 		Deadline: instant(status.Deadline),

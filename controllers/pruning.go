@@ -45,7 +45,7 @@ func (r *Reconciler) activeRun(s *scope, run *jobs.Run) *policy.ActiveRun {
 }
 
 func (s *scope) endedRun(run *jobs.Run) policy.EndedRun {
-	return policy.EndedRun{Result: run.PruningResult(s.now), MayHaveStarted: run.MayHaveStarted(), DryRun: run.Prune.DryRun}
+	return policy.EndedRun{Result: run.PruningResult(s.now), DryRun: run.Prune.DryRun}
 }
 
 // startPruning creates the Job of d.StartRun. If the API server rejects the Job, it records the

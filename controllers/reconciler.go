@@ -31,7 +31,6 @@ import (
 // +kubebuilder:rbac:groups=messaginginbox.dev,resources=messaginginboxes,verbs=get;list;watch
 // +kubebuilder:rbac:groups=messaginginbox.dev,resources=messaginginboxes/status,verbs=patch
 // +kubebuilder:rbac:groups="",resources=secrets,verbs=get;list;watch
-// +kubebuilder:rbac:groups="",resources=namespaces,verbs=get
 // +kubebuilder:rbac:groups="",resources=pods,verbs=list
 // +kubebuilder:rbac:groups=batch,resources=jobs,verbs=get;list;watch;create;delete
 // +kubebuilder:rbac:groups=events.k8s.io,resources=events,verbs=create;patch
@@ -125,23 +124,17 @@ func (r *Reconciler) reconcile(statusCtx context.Context, inbox *v1alpha1.Messag
 		// busy server could take turns on all workers and keep the others waiting.
 		return ctrl.Result{RequeueAfter: busyRecheck, Priority: new(priorityLast)}, r.stopRunOfOldSpec(ctx, s)
 	}
-	if err := r.findLeaseID(ctx, s); err != nil {
-		return ctrl.Result{}, err
-	}
 
-	// The table and the lease are prerequisites of the other observations, so they are acted on first.
+	// The table is a prerequisite of the other observations, so it is acted on first.
 	r.reconcileSchema(ctx, s)
+	s.CheckPruningRole(ctx)
 	// The preliminary decision lacks the facts about records and Jobs, and says what to query for them.
-	preliminary := r.reconcileLease(ctx, s)
+	preliminary := s.evaluate()
 	s.InspectRecords(ctx, preliminary)
 	s.SampleTransports(ctx, preliminary)
 	active, err := r.observeCluster(ctx, s, preliminary)
 
 	decision := s.decide(ctx)
-	if claim := decision.PublishLease; claim != nil && claim.Lost.After(preliminary.State.LastLoss) {
-		// Publish a new loss before the status shows it, because inbox audit reads the lease.
-		s.publishLease(ctx, *claim)
-	}
 	if err == nil {
 		decision, err = r.reconcileJobs(ctx, s, decision, active)
 		err = errors.Join(err, r.cleanUpJobs(ctx, s, preliminary))
@@ -211,9 +204,6 @@ func (r *Reconciler) nextReconcile(s *scope, status *v1alpha1.MessagingInboxStat
 	}
 	if next := status.Pruning.NextRun; next != nil {
 		wait = min(wait, max(next.Sub(s.now), time.Second))
-	}
-	if renewal := status.Renewal; renewal != nil && instant(renewal.HoldUntil).After(s.now) {
-		wait = min(wait, renewal.HoldUntil.Sub(s.now))
 	}
 	if s.DB == nil {
 		priority = priorityLast

@@ -34,8 +34,6 @@ func (s *scope) evaluate() *policy.Decision { return policy.Evaluate(s.Inbox, &s
 // resource is never reconciled concurrently.
 type memory struct {
 	uid types.UID
-	// leaseID is empty until the namespace has been read.
-	leaseID string
 	// fingerprint identifies the connection that the last reconcile used.
 	fingerprint string
 	// request is the ID of the request annotation that the last reconcile saw, or "".

@@ -73,19 +73,12 @@ const (
 	ReasonRecordsLost        = "RecordsLost"
 	ReasonForeignPurge       = "ForeignPurge" // another client deletes unexpired records
 	ReasonRenewalOverdue     = "RenewalOverdue"
-	ReasonWindowGrew         = "WindowGrew" // the window now requires records that were already pruned
-	ReasonStatusUnreadable   = "StatusUnreadable"
-	ReasonPreviousRetention  = "PreviousRetention"
 	ReasonUnreadableMessages = "UnreadableMessages"
-	ReasonAbandonedLease     = "AbandonedLease"
-	ReasonLeaseUnwritable    = "LeaseUnwritable"
 
 	// Jobs.
 	ReasonRunNotStarted     = "RunNotStarted" // the Job was rejected or its pod cannot start
 	ReasonRunFailed         = "RunFailed"
 	ReasonRunIncomplete     = "RunIncomplete" // the next run continues
-	ReasonLeaseUnbounded    = "LeaseUnbounded"
-	ReasonLeaseUnreadable   = "LeaseUnreadable"
 	ReasonRenewalIncomplete = "RenewalIncomplete"
 
 	// Coverage and optional checks.

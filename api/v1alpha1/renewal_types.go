@@ -9,10 +9,6 @@ type RenewalStatus struct {
 	// lastScan is the start of the last scan that renewed the records of all readable messages.
 	// +optional
 	LastScan *metav1.Time `json:"lastScan,omitempty"`
-	// holdUntil is set while expired records are kept after the first scan or an unreadable message.
-	// It is the earliest time at which a run deletes them.
-	// +optional
-	HoldUntil *metav1.Time `json:"holdUntil,omitempty"`
 	// deadline is the time by which the next scan must complete. After it, Symfony's garbage
 	// collection can delete a needed record. It is unset if applicationPeriod is Never.
 	// +optional
@@ -31,6 +27,12 @@ type RenewalStatus struct {
 type ScanResult struct {
 	// recordsRenewed is the number of records that the run renewed.
 	RecordsRenewed int64 `json:"recordsRenewed"`
+	// startedAt is the start of the scan by the database's clock. It is unset if the scan failed.
+	// +optional
+	StartedAt *metav1.Time `json:"startedAt,omitempty"`
+	// missedDeadline is the deadline of the scan, if the run found that it had passed.
+	// +optional
+	MissedDeadline *metav1.Time `json:"missedDeadline,omitempty"`
 	// problem explains why the scan is incomplete.
 	// +optional
 	Problem string `json:"problem,omitempty"`

@@ -57,6 +57,14 @@ type PruningRun struct {
 	// scan describes the scan of the failure queues and outboxes.
 	// +optional
 	Scan *ScanResult `json:"scan,omitempty"`
+	// holdUntil is set if expired records wait for further scans, because a message that no scan has seen
+	// may need them. It is the earliest time at which a run deletes more.
+	// +optional
+	HoldUntil *metav1.Time `json:"holdUntil,omitempty"`
+	// lastingHold is true if the run left a record that expired over seven days ago, for a cause that
+	// regular runs may not end. The message names the cause.
+	// +optional
+	LastingHold bool `json:"lastingHold,omitempty"`
 	// rowsDeleted is the number of rows that the run deleted.
 	// +optional
 	RowsDeleted int64 `json:"rowsDeleted"`

@@ -92,25 +92,6 @@ type RetentionStatus struct {
 	// and previous retention, and the leases.
 	// +optional
 	PruneAfter *CompactDuration `json:"pruneAfter,omitempty"`
-	// lease is the id of this resource's retention lease in the inbox table.
-	// +optional
-	Lease string `json:"lease,omitempty"`
-	// otherLeases are the leases of other resources in the table, longest retention first.
-	// +optional
-	// +listType=atomic
-	// +kubebuilder:validation:MaxItems=5
-	OtherLeases []Lease `json:"otherLeases,omitempty"`
-}
-
-// Lease is the retention lease of a resource, which may be in another cluster.
-type Lease struct {
-	// id is the status.retention.lease of that resource.
-	ID string `json:"id"`
-	// retention is the required retention. If unset, it is unbounded.
-	// +optional
-	Retention *CompactDuration `json:"retention,omitempty"`
-	// expires is when the lease ends unless it is refreshed.
-	Expires metav1.Time `json:"expires"`
 }
 
 // TransportStatus describes one transport.

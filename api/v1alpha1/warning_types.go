@@ -18,10 +18,6 @@ type Warning struct {
 	// the application is deleting records that are still needed.
 	// +optional
 	Critical bool `json:"critical,omitempty"`
-	// holdsDeletion is true if runs only renew records while the warning lasts. The safe cutoff can
-	// keep records without it, as for unreadable messages.
-	// +optional
-	HoldsDeletion bool `json:"holdsDeletion,omitempty"`
 	// subject is the transport, queue row or lease that the warning is about.
 	// +optional
 	Subject string `json:"subject,omitempty"`

@@ -69,9 +69,13 @@ func copyReport(run *v1alpha1.PruningRun, report pruner.Report) {
 	run.RowsDeleted = report.RowsDeleted
 	run.Duration = &metav1.Duration{Duration: time.Duration(report.DurationSeconds*1000) * time.Millisecond}
 	run.Scan = runner.ScanResult(report.Scan)
+	run.LastingHold = report.LastingHold
+	if !report.HoldUntil.IsZero() {
+		run.HoldUntil = &metav1.Time{Time: report.HoldUntil}
+	}
 	if report.Cutoff != nil {
 		run.Cutoff = new(metav1.Unix(report.Cutoff.Unix(), 0))
-	} else if report.Reason == pruner.ReasonHeld || report.Reason == pruner.ReasonAlreadyRunning {
+	} else if report.Result == pruner.ResultDone {
 		run.Cutoff = nil // Deletion did not start, so the run does not count as complete.
 	}
 }

@@ -99,16 +99,6 @@ func (r *Run) End() *End {
 	return &End{Time: exit.FinishedAt}
 }
 
-// MayHaveStarted reports whether a pod may have reached a node, and so may have deleted records.
-func (r *Run) MayHaveStarted() bool {
-	if r.Deleted || Finished(r.Job) {
-		return true
-	}
-	podRan := Ready(r.Job) || r.Job.Status.Failed > 0
-	podScheduled := slices.ContainsFunc(r.pods, func(pod corev1.Pod) bool { return pod.Spec.NodeName != "" })
-	return podRan || podScheduled
-}
-
 // NotStarted explains why the newest pod of an active run has not started. It returns "" if the pod
 // has started or is within its grace period.
 func (r *Run) NotStarted(now time.Time) string {

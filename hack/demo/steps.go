@@ -254,7 +254,7 @@ func (d *demo) audit(ctx context.Context, server *pgtest.Server) error {
 	if err != nil {
 		return err
 	}
-	for _, verdict := range []string{"Its work is done", "not-handled", "unknown"} {
+	for _, verdict := range []string{"Its work is done", "no-record", "unknown"} {
 		if !strings.Contains(string(output), verdict) {
 			return fmt.Errorf("the list lacks the verdict %q", verdict)
 		}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"time"
 
@@ -15,7 +14,6 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/cli/statusview"
 	"github.com/messaginginbox/operator/internal/display"
-	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/run/runner"
 )
 
@@ -23,21 +21,10 @@ import (
 var acknowledgeEffects = map[string]string{
 	v1alpha1.ReasonRecordsLost: "ends the warning and its alert, and lets the operator recreate a dropped table empty. " +
 		"A redelivered message whose record is lost is handled twice.",
-	v1alpha1.ReasonPreviousRetention: "permits deleting records that only the previous retention requires, and rolling out a " +
-		"lowered applicationPeriod. An older message that is redelivered after that is handled twice.",
-	v1alpha1.ReasonStatusUnreadable: "resumes deletion without the holds that the lost status may have contained, " +
-		"and lets the operator recreate a missing table empty.",
-	v1alpha1.ReasonAbandonedLease: "deletes the rows of the lease that are no longer refreshed. " +
-		"Every resource of this table may then delete the records that they protect.",
-	v1alpha1.ReasonWindowGrew:     onlyEndsWarning,
 	v1alpha1.ReasonRenewalOverdue: onlyEndsWarning,
 }
 
 const onlyEndsWarning = "only ends the warning and its alert. It restores no record and permits no deletion."
-
-// revertedEffect is like acknowledgeEffects for a reverted change, which has an id but no warning.
-const revertedEffect = "permits deleting records that only the reverted spec requires. " +
-	"A message that was sent under that spec can then be handled twice."
 
 // acknowledgeable is an event that the user can acknowledge.
 type acknowledgeable struct {
@@ -137,9 +124,6 @@ func acknowledgeables(inbox *v1alpha1.MessagingInbox) []acknowledgeable {
 			events = append(events, acknowledgeable{id: w.ID, description: describeAcknowledgement(w)})
 		}
 	}
-	if note, id := policy.Load(inbox).RevertedRetention(); id != "" {
-		events = append(events, acknowledgeable{id: id, description: note + "\nAcknowledging " + revertedEffect})
-	}
 	return events
 }
 
@@ -169,14 +153,6 @@ func listAcknowledgeable(out io.Writer, inbox *v1alpha1.MessagingInbox, invocati
 }
 
 func explainUnknownID(inbox *v1alpha1.MessagingInbox, id, invocation string) error {
-	for _, other := range cmp.Or(inbox.Status.Retention, &v1alpha1.RetentionStatus{}).OtherLeases {
-		abandoned := slices.ContainsFunc(inbox.Status.Warnings,
-			func(w v1alpha1.Warning) bool { return strings.Contains(w.ID, other.ID) })
-		if strings.Contains(id, other.ID) && !abandoned {
-			return fmt.Errorf("lease %s is still being refreshed, or delays no deletion by %s; "+
-				"delete its MessagingInbox and wait up to 25 hours for the warning AbandonedLease", other.ID, inbox.Name)
-		}
-	}
 	return fmt.Errorf("%s has no warning with the id %q; run %s to list the current ones", inbox.Name, id, invocation)
 }
 

@@ -47,7 +47,7 @@ failure queues and outboxes in Redis or other databases, with the variables of
 
 ` + fallbackHelp + `
 
---list prints a verdict for each failed message instead: handled, not-handled,
+--list prints a verdict for each failed message instead: handled, no-record,
 unknown, no-id or unreadable. Before you retry a message, read the explanation
 below the list. For the details, see docs/guides/audit.md in the repository.
 
@@ -62,7 +62,7 @@ func newAuditCommand() *cobra.Command {
 		Long:  auditHelp,
 		Example: `  inbox audit
   inbox audit --list
-  inbox audit --list --verdict not-handled -f inbox.yaml -o json
+  inbox audit --list --verdict no-record -f inbox.yaml -o json
   inbox audit --table shop.inbox --queue-table messenger_messages,failed`,
 		Args: noResource(""),
 		RunE: func(command *cobra.Command, _ []string) error { return a.run(command) },

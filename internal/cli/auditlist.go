@@ -31,15 +31,6 @@ const (
 
 func listWidthOf(s stream) int { return min(cmp.Or(s.width, listWidth), listWidth) }
 
-// notHandledExceptions are the cases in which the verdict not-handled is wrong.
-var notHandledExceptions = []string{
-	"the inbox was switched off for a while",
-	"a batch handler got the message, and the manifest lacks batchHandlers",
-	"the queue was restored from a backup, or refilled from a copy of its table",
-	"the message waited for a week in a queue that no run scans",
-	"records were lost, and the loss was not detected",
-}
-
 const checkApplicationData = "Before you retry it, check in the application's data whether its work was done."
 
 // listPrinter formats failed messages as tables or as JSON. It keeps them in memory until the
@@ -162,7 +153,7 @@ func writeListTable(text *bytes.Buffer, s stream, messages []listRow) {
 func paintVerdict(s stream, label string) string {
 	verdict, _, _ := strings.Cut(label, " ")
 	switch audit.Verdict(verdict) {
-	case audit.NotHandled:
+	case audit.NoRecord:
 		return s.Good(label)
 	case audit.Handled:
 		return s.Bad(label)
@@ -189,18 +180,15 @@ func shortenClass(class string, width int) string {
 func (p *listPrinter) legend(s stream) string {
 	text := "What the verdicts mean:\n"
 	line := func(label, meaning string) {
-		padding := strings.Repeat(" ", max(len(audit.NotHandled)-len(label), 0))
+		padding := strings.Repeat(" ", max(len(audit.Unreadable)-len(label), 0))
 		text += "  " + paintVerdict(s, label) + padding + "  " + s.clean(meaning) + "\n"
 	}
 	if p.found[audit.Handled] {
 		line(string(audit.Handled), "The inbox has a record of the message. Its work is done, so it needs no retry.")
 	}
-	if p.found[audit.NotHandled] {
-		line(string(audit.NotHandled), "The inbox has no record of the message, and would still have one if it had been handled. "+
-			"You can retry it, but effects outside the transaction, such as HTTP calls, may repeat. This verdict can be wrong if:")
-		for _, exception := range notHandledExceptions {
-			line("", "- "+exception)
-		}
+	if p.found[audit.NoRecord] {
+		line(string(audit.NoRecord), "The inbox has no record of the message, so a retry runs the handlers. "+
+			"That repeats work only if the record was lost, or the inbox was off, when the message was first handled.")
 	}
 	for i, reason := range p.reasons {
 		line(unknownLabel(i), reason+" "+checkApplicationData)

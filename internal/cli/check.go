@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -27,9 +26,8 @@ import (
 
 func newCheckCommand() *cobra.Command {
 	var (
-		files   []string
-		output  string
-		leaseID string
+		files  []string
+		output string
 	)
 	command := &cobra.Command{
 		Use:   "check -f FILE...",
@@ -42,15 +40,6 @@ secretRef fields that a cluster needs.
 
 ` + environmentHelp + `
 
-For a manifest that is already deployed, pass its status.retention.lease as
---lease. The check then reports an overdue renewal, and does not mistake that
-lease for another resource's. Without --lease, it only shows when each lease
-last scanned.
-
-The check has no pruning history. If a window has grown, required records may
-already have been deleted, and the deployed resource warns about that
-(WindowGrew).
-
 Exit code 0: every resource would be Ready. 1: a resource would not be Ready or
 not be pruned, a manifest is invalid, the table or a queue could not be read, or
 the renewal of --lease is overdue.
@@ -58,16 +47,11 @@ the renewal of --lease is overdue.
 The check is no monitor: it passes if no run has ever happened. Monitor the exit
 code of "inbox prune" instead.`,
 		Example: `  inbox check -f inbox.yaml
-  inbox check -f orders.yaml -f shop.yaml -o json
-  INBOX_DATABASE_URL=postgresql://... inbox check -f inbox.yaml \
-    --lease="$(kubectl get inbox orders -o jsonpath={.status.retention.lease})"`,
+  inbox check -f orders.yaml -f shop.yaml -o json`,
 		Args: onlyFurtherManifests(""),
 		RunE: func(command *cobra.Command, arguments []string) error {
 			inboxes, err := readManifests(append(files, arguments...))
 			if err != nil {
-				return err
-			}
-			if err = useLease(leaseID, inboxes...); err != nil {
 				return err
 			}
 			env, err := environmentToCheck(environment(command))
@@ -81,7 +65,6 @@ code of "inbox prune" instead.`,
 		},
 	}
 	addManifestFlags(command, &files, &output)
-	addLeaseFlag(command, &leaseID)
 	return command
 }
 
@@ -114,45 +97,12 @@ type checkReport struct {
 	Unread []string `json:"unread,omitempty"`
 	// Scan is the result of a read-only scan of the queues.
 	Scan *v1alpha1.ScanResult `json:"scan,omitempty"`
-	// Renewal is the scan state in the resource's lease.
-	Renewal *v1alpha1.RenewalStatus `json:"renewal,omitempty"`
-	// LastScans lists the leases that claim or have scanned queues, ordered by id.
-	LastScans []leaseScan `json:"lastScans,omitempty"`
-	// leaseUnknown means that one of the other leases may be the resource's own.
-	leaseUnknown bool
-}
-
-// leaseScan says when a lease last scanned its queues.
-type leaseScan struct {
-	Lease string `json:"lease"`
-	// Own is true for the lease of the checked manifest, or the lease that --lease names.
-	Own bool `json:"own,omitempty"`
-	// LastScan is zero if the lease has stored no scan.
-	LastScan time.Time `json:"lastScan,omitzero"`
-}
-
-func leaseScans(result standalone.Result) (scans []leaseScan) {
-	for _, id := range slices.Sorted(maps.Keys(result.LastScans)) {
-		scans = append(scans, leaseScan{Lease: id, Own: id == result.Lease, LastScan: result.LastScans[id].UTC()})
-	}
-	return scans
-}
-
-func (s leaseScan) line() string {
-	subject := "Lease " + s.Lease
-	if s.Own {
-		subject += " (this manifest)"
-	}
-	if s.LastScan.IsZero() {
-		return subject + " has not scanned its queues yet."
-	}
-	return fmt.Sprintf("%s last scanned its queues at %s.", subject, s.LastScan.Format(time.RFC3339))
 }
 
 // checkAll evaluates the manifests. If env is nil, it inspects no database.
 func checkAll(ctx context.Context, inboxes []*v1alpha1.MessagingInbox, env runconfig.Env) []checkReport {
 	reports := make([]checkReport, 0, len(inboxes))
-	for i, result := range standalone.Manifests(ctx, inboxes, env) {
+	for _, result := range standalone.Manifests(ctx, inboxes, env) {
 		inbox := result.MessagingInbox
 		reports = append(reports, checkReport{
 			Namespace:         inbox.Namespace,
@@ -162,11 +112,8 @@ func checkAll(ctx context.Context, inboxes []*v1alpha1.MessagingInbox, env runco
 			Conditions:        inbox.Status.Conditions,
 			Retention:         inbox.Status.Retention,
 			Unread:            result.Unread,
-			leaseUnknown:      cmp.Or(inboxes[i].Status.Retention, &v1alpha1.RetentionStatus{}).Lease == "",
 			Warnings:          inbox.Status.Warnings,
 			Scan:              result.Scan,
-			Renewal:           inbox.Status.Renewal,
-			LastScans:         leaseScans(result),
 		})
 	}
 	return reports
@@ -222,8 +169,6 @@ func (r *checkReport) failure() *checkFailure {
 	switch {
 	case !r.Ready:
 		return because("would not be Ready", r.condition(v1alpha1.ConditionReady))
-	case renewed.Reason == v1alpha1.ReasonRenewalOverdue:
-		return because("has missed its renewal deadline", renewed)
 	// The remaining cases do not affect Ready. Fail anyway, so that the cause is corrected before
 	// the manifest is deployed.
 	case renewed.Status == metav1.ConditionFalse:
@@ -246,15 +191,6 @@ func printCheckTable(destination stream, checks []checkReport) error {
 		printConditions(out, &report, destination)
 		_, _ = fmt.Fprintln(out, "Retention:", statusview.Ages(report.Retention))
 		_, _ = fmt.Fprint(out, scanText(report.Scan, true))
-		for _, scan := range report.LastScans {
-			_, _ = fmt.Fprintln(out, scan.line())
-		}
-		for _, other := range report.Retention.OtherLeases {
-			_, _ = fmt.Fprintln(out, otherLeaseLine(other))
-		}
-		if report.leaseUnknown && len(report.Retention.OtherLeases) > 0 {
-			_, _ = fmt.Fprintln(out, "If a lease above is this resource's own lease, pass its id as --lease.")
-		}
 		for _, unread := range report.Unread {
 			_, _ = fmt.Fprintln(out, display.OneLine(unread))
 		}
@@ -319,16 +255,6 @@ func printConditions(out *strings.Builder, report *checkReport, destination stre
 	}
 }
 
-// otherLeaseLine formats the retention lease of another resource.
-func otherLeaseLine(other v1alpha1.Lease) string {
-	needs := "indefinitely"
-	if other.Retention != nil {
-		needs = "for " + display.WithDays(other.Retention.Duration)
-	}
-	return fmt.Sprintf("Lease %s needs records of this table %s (expires at %s).",
-		other.ID, needs, other.Expires.UTC().Format(time.RFC3339))
-}
-
 // readManifests reads every file and joins the errors.
 func readManifests(files []string) ([]*v1alpha1.MessagingInbox, error) {
 	if len(files) == 0 {
@@ -343,9 +269,6 @@ func readManifests(files []string) ([]*v1alpha1.MessagingInbox, error) {
 	)
 	for _, file := range files {
 		read, err := manifest.Read(file)
-		for _, inbox := range read {
-			metav1.SetMetaDataAnnotation(&inbox.ObjectMeta, standalone.FileAnnotation, file)
-		}
 		inboxes = append(inboxes, read...)
 		if err != nil {
 			errs = append(errs, err)

@@ -10,7 +10,6 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/display"
-	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/internal/run/runner"
@@ -19,11 +18,10 @@ import (
 
 // pruneFlags are the flags of inbox prune.
 type pruneFlags struct {
-	files   []string
-	output  string
-	dryRun  bool
-	quiet   bool
-	leaseID string
+	files  []string
+	output string
+	dryRun bool
+	quiet  bool
 }
 
 func newPruneCommand() *cobra.Command {
@@ -39,8 +37,7 @@ If queues are scanned, run the command at least daily. The first run can put
 deletion on hold; the output says until when. A run that comes too late to stay
 ahead of Symfony's garbage collection still renews and deletes, but fails.
 
-Each manifest of a table needs its own name, which identifies its retention
-lease. If the operator manages the table, use "kubectl inbox prune NAME --now".
+If the operator manages the table, use "kubectl inbox prune NAME --now".
 
 ` + environmentHelp + `
 
@@ -58,7 +55,6 @@ not be Ready.`,
 		RunE: func(command *cobra.Command, _ []string) error { return p.run(command) },
 	}
 	addSingleManifestFlags(command, &p.files, &p.output)
-	addLeaseFlag(command, &p.leaseID)
 	command.Flags().BoolVar(&p.dryRun, "dry-run", false,
 		"count the expired records and change nothing, even if spec.pruning.suspend is true")
 	command.Flags().BoolVarP(&p.quiet, "quiet", "q", false, "print only warnings, failures and dry runs")
@@ -68,9 +64,6 @@ not be Ready.`,
 func (p *pruneFlags) run(command *cobra.Command) error {
 	inbox, err := readManifest(p.files)
 	if err != nil {
-		return err
-	}
-	if err = useLease(p.leaseID, inbox); err != nil {
 		return err
 	}
 	env := databaseEnvironment(command, inbox)
@@ -85,9 +78,12 @@ func (p *pruneFlags) run(command *cobra.Command) error {
 	if p.quiet && err != nil { // The cause may be that DATABASE_URL names the wrong database.
 		announceFallback(command, env)
 	}
-	// A forgotten dry run renews nothing, and a hold that restarts every night lets no run delete.
-	queuesChanged := report.Scan != nil && report.Scan.QueuesChanged
-	noteworthy := err != nil || report.DryRun || queuesChanged
+	if report.Scan != nil && !report.Scan.PausedSince.IsZero() {
+		printWarning(command.ErrOrStderr(), "No run has scanned the queues since %s. If Symfony's inbox.retention is still seven days, "+
+			"records of waiting messages may be gone: check them with inbox audit --list. Run this command at least daily.",
+			report.Scan.PausedSince.UTC().Format(time.RFC3339))
+	}
+	noteworthy := err != nil || report.DryRun || report.LastingHold
 	if p.quiet && !noteworthy {
 		return nil
 	}
@@ -125,11 +121,6 @@ func (p *pruneFlags) prune(command *cobra.Command, plan standalone.Pruning, env 
 	if plan.Locks != "" && plan.Run != nil {
 		printWarning(command.ErrOrStderr(), "%s The run waits for up to %s.",
 			plan.Locks, display.Duration(plan.Run.Prune.MaxDuration.Duration))
-	}
-	if err := plan.PublishLease(command.Context(), env); err != nil {
-		printWarning(command.ErrOrStderr(),
-			"The lease cannot be written, so another MessagingInbox of the table may delete required records: %s",
-			postgres.Classify(err).Message)
 	}
 	ctx, stop := untilSignal(command.Context())
 	defer stop()
@@ -198,7 +189,6 @@ func lateError(scan *pruner.ScanReport) error {
 	}
 	return &runner.ExitError{Code: exitFailure, Err: fmt.Errorf(
 		"renewal was due at %s, so Symfony may have deleted records of waiting messages. "+
-			"The records were safe only if another writer scanned the same queues throughout. "+
 			"Check failed messages with inbox audit --list before you retry them, and run this command more often",
 		scan.MissedDeadline.UTC().Format(time.RFC3339))}
 }

@@ -37,7 +37,7 @@ func newRootWithOwnCommands() *cobra.Command {
 	})
 	addGroup(root, "Describe the application", newImportCommand(), newLintCommand(), newWindowCommand())
 	addGroup(root, "Inspect the database", newAuditCommand(), newCheckCommand(), newDrillCommand(), newGrantsCommand())
-	addGroup(root, "Run without the operator", newMigrateCommand(), newPruneCommand(), newReleaseLeaseCommand())
+	addGroup(root, "Run without the operator", newMigrateCommand(), newPruneCommand())
 	return root
 }
 

@@ -128,7 +128,7 @@ func (o *Observer) FindLocks(ctx context.Context) {
 		return
 	}
 	o.Locks = display.OneLine(fmt.Sprintf("%s is locked by %s.", o.Contract.QualifiedTable(), holders))
-	for _, failure := range []*errclass.Failure{o.Facts.Leases.ReadFailure, o.Facts.Records.TransportsFailure} {
+	for _, failure := range []*errclass.Failure{o.Facts.Records.TransportsFailure} {
 		if failure != nil && failure.Reason == errclass.ReasonLockTimeout {
 			failure.Message = o.Locks + " Wait for that transaction to end."
 		}

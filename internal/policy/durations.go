@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
@@ -37,7 +36,7 @@ func effectiveRetention(spec *v1alpha1.MessagingInboxSpec) time.Duration {
 // cappedRetention is effectiveRetention, but if period is unset, it is capped at the longer of seven days
 // and required. required is nil if unbounded.
 //
-// The cap keeps a declared year out of places where it would do harm. A lease of a year would postpone a
+// The cap keeps a declared year out of places where it would do harm. A keep of a year would postpone a
 // period that is set later. Loss detection would report an emptied table months after its last record.
 // An uncovered transport would stay listed long after its records are gone.
 func cappedRetention(spec *v1alpha1.MessagingInboxSpec, required *time.Duration) time.Duration {
@@ -51,26 +50,13 @@ func cappedRetention(spec *v1alpha1.MessagingInboxSpec, required *time.Duration)
 	return min(effectiveRetention(spec), limit)
 }
 
-// PruneAfter returns the age at which a run deletes records: the longest of the period, the required and
-// previous retention and the leases. An unbounded window or lease forbids deletion instead.
+// PruneAfter returns the age at which records expire: the period, but at least the required retention. A run
+// keeps expired records while the lease rows need them.
 func (r *Resource) PruneAfter() time.Duration {
-	age := r.deletion().Retention
-	if l := r.State.BlockingLease; l != nil && l.Retention != lease.Unbounded {
-		return max(age, l.Retention)
-	}
-	return age
-}
-
-// deletion describes the records that the resource's runs would delete if the table had no lease.
-func (r *Resource) deletion() lease.Deletion {
-	age := r.atLeastPrevious(Period(&r.Spec))
-	if required := r.State.Required; required != nil {
-		age = max(age, *required)
-	}
 	if status := r.Status.Retention; status != nil && status.Required != nil {
-		age = max(age, status.Required.Duration) // rounded up, so that the age never appears too short
+		return max(Period(&r.Spec), status.Required.Duration)
 	}
-	return lease.Deletion{ID: leaseID(r.MessagingInbox), Transports: CoveredTransports(&r.Spec), Retention: age}
+	return Period(&r.Spec)
 }
 
 // lifetime returns the age below which neither the resource's runs nor Symfony delete a record.

@@ -8,7 +8,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 )
 
@@ -26,10 +25,6 @@ type Decision struct {
 	StopRun bool
 	// StartRun is the pruning run to start now, or nil. It deletes only if MayDelete is true.
 	StartRun *Run
-	// PublishLease is the claim to write to the table, or nil.
-	PublishLease *lease.Claim
-	// ReleaseLease is the acknowledged lease to delete from the table, or nil.
-	ReleaseLease *lease.Abandoned
 	// CheckQueue is a transport whose table should be checked for Facts.Records.QueuesEmpty, or nil.
 	CheckQueue *v1alpha1.Transport
 	// Events are for the caller to emit. Changes of conditions and warnings are not among them.
@@ -37,8 +32,6 @@ type Decision struct {
 	// EndedRuns are the runs that this decision adds to the status, for the caller to log.
 	EndedRuns []EndedRun
 
-	// Lease is the id of the resource's lease.
-	Lease string
 	// Renewal configures the renewal step of a run.
 	Renewal RenewalPlan
 	// History is the Facts.Records.History of the next reconcile. It may be nil.
@@ -93,7 +86,6 @@ func Evaluate(inbox *v1alpha1.MessagingInbox, facts *Facts, now time.Time) *Deci
 	e.MayRenew = e.mayRenew()
 	e.MayDelete = e.mayDelete()
 	e.MayMigrate = e.mayMigrate()
-	e.planLease()
 	e.planRuns()
 
 	// These conditions describe the outcome of the permissions and the plans.
@@ -118,8 +110,6 @@ func (e *evaluation) determineRetention() {
 	// may change Status.Transports.
 	e.updateRequirement() // what the spec requires
 	e.updateSchema()      // which table it is, and whether it was dropped
-	e.updateLease()       // what an earlier resource of this name required
-	e.updateOtherLeases() // what other resources require, and at which age a run deletes
 }
 
 // trackRecords finds out which records exist, and which client has deleted the others.
@@ -138,7 +128,6 @@ func (e *evaluation) trackRecords() {
 func (e *evaluation) assessRisks() {
 	e.updateRenewal()   // whether the scans are in time
 	e.updateBehind()    // whether expired records remain
-	e.dropHoldMessage() // whether the last run's message about a hold still applies
 	e.updateWarnings()  // which records are at risk
 	e.updateFirstScan() // when renewal began
 }
@@ -152,7 +141,6 @@ func newEvaluation(inbox *v1alpha1.MessagingInbox, facts *Facts, now time.Time) 
 	e.clock = now
 	e.earliest = now
 	e.standalone = facts.Standalone
-	e.manifestFile = facts.ManifestFile
 	e.pruning.Standalone = facts.Standalone
 	e.storedJobs = e.State.PruneJobs.Created
 	e.SchemaName = cmp.Or(facts.Database.SchemaName, e.SchemaName)
@@ -162,9 +150,6 @@ func newEvaluation(inbox *v1alpha1.MessagingInbox, facts *Facts, now time.Time) 
 		e.earliest = now.Add(min(ahead, 0))
 	}
 	e.History = e.acknowledge(facts.Records.History)
-	if e.connected { // requires the database's clock
-		e.expireHolds(e.earliest)
-	}
 	return e
 }
 

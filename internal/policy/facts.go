@@ -5,7 +5,6 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/errclass"
-	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 )
 
@@ -14,11 +13,8 @@ type Facts struct {
 	// Standalone is true for a manifest that the CLI evaluates without a cluster. The conditions then
 	// predict those of the controller.
 	Standalone bool
-	// ManifestFile is the file of a standalone manifest, as the user named it. It may be empty.
-	ManifestFile string
-	Database     DatabaseFacts
-	Leases       LeaseFacts
-	Records      RecordFacts
+	Database   DatabaseFacts
+	Records    RecordFacts
 	// PruningRole, Handlers and BusinessKeys are the checks of the spec's optional declarations.
 	PruningRole  RoleFacts
 	Handlers     []HandlerFacts
@@ -29,19 +25,13 @@ type Facts struct {
 	Scan *v1alpha1.ScanResult
 }
 
-// Unread returns the failed queries of the table's leases and transport names.
+// Unread returns the failed queries of the table's transport names.
 func (f *Facts) Unread() []errclass.Failure {
-	var unread []errclass.Failure
-	add := func(what string, failure *errclass.Failure) {
-		if failure != nil {
-			unread = append(unread, errclass.Failure{
-				Class: failure.Class, Reason: failure.Reason, Message: "Cannot read the table's " + what + ": " + failure.Message,
-			})
-		}
+	failure := f.Records.TransportsFailure
+	if failure == nil {
+		return nil
 	}
-	add("leases", f.Leases.ReadFailure)
-	add("transport names", f.Records.TransportsFailure)
-	return unread
+	return []errclass.Failure{{Class: failure.Class, Reason: failure.Reason, Message: "Cannot read the table's transport names: " + failure.Message}}
 }
 
 // DatabaseFacts describes the connection and the table.
@@ -102,20 +92,6 @@ type SchemaFacts struct {
 
 // Usable reports whether the table meets the contract, and the role may use it.
 func (f SchemaFacts) Usable() bool { return f.Failure == nil && f.Met }
-
-// LeaseFacts describes the retention leases in the table.
-type LeaseFacts struct {
-	// ID is the resource's lease id. It is empty for a manifest whose lease the user did not name.
-	ID string
-	// Found are the leases before the caller changed any, and Current are those it read last. Both are
-	// nil if the leases were not read.
-	Found, Current *lease.Set
-	// ReadFailure is the error from reading the leases, or nil.
-	ReadFailure *errclass.Failure
-	// WriteFailure explains why the resource's lease cannot be written, and ReleaseFailure why an
-	// acknowledged lease could not be released.
-	WriteFailure, ReleaseFailure string
-}
 
 // RecordFacts describes the records in the table.
 type RecordFacts struct {
@@ -179,8 +155,6 @@ type PruningJobs struct {
 // EndedRun is a pruning run that has finished, or whose Job was deleted.
 type EndedRun struct {
 	Result *v1alpha1.PruningRun
-	// MayHaveStarted is false if no pod has reached a node.
-	MayHaveStarted bool
 	// DryRun is true if the run only counted records.
 	DryRun bool
 }

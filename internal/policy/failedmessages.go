@@ -26,8 +26,7 @@ func (r *Resource) failedMessagesMayPredate(instant time.Time, scan *v1alpha1.Sc
 		return false
 	}
 	last := cmp.Or(r.Status.Renewal, &v1alpha1.RenewalStatus{}).LastScan
-	// An active run may have stored its scan in the lease, while scan is still the one before.
-	stale := last == nil || last.Time.Before(instant) || r.State.PruneJobs.Active()
+	stale := last == nil || last.Time.Before(instant)
 	return stale || failedMessagesMayWait(&r.Spec, scan)
 }
 
@@ -129,18 +128,7 @@ func (e *evaluation) foundOldMessages() bool {
 	scan := e.successfulScan()
 	// A longer applicationPeriod is usually set together with the installation.
 	collectedAfter := min(e.Spec.Retention.ApplicationPeriod.Duration(), redelivery.DefaultInboxRetention)
-	return scan != nil && foundMessageBefore(scan, e.renewalStart().Add(-collectedAfter))
-}
-
-// renewalStart returns when renewal began, or zero if that is unknown. If the CLI finds no lease,
-// nothing has renewed records yet, so renewal begins now at the earliest.
-func (e *evaluation) renewalStart() time.Time {
-	leases := e.facts.Leases.Current
-	noLease := leases != nil && len(leases.RowIDs) == 0
-	if e.facts.Standalone && noLease {
-		return e.clock
-	}
-	return e.State.FirstScan
+	return scan != nil && !e.facts.Standalone && foundMessageBefore(scan, cmp.Or(e.State.FirstScan, e.clock).Add(-collectedAfter))
 }
 
 // scanFailed reports whether a scan has a problem other than unreadable messages, which have their own
@@ -154,8 +142,8 @@ func foundMessageBefore(scan *v1alpha1.ScanResult, instant time.Time) bool {
 	})
 }
 
-// unreadableMessages warns about messages, tables or streams whose records cannot be renewed. The
-// safe cutoff protects these records from pruning, but not from Symfony.
+// unreadableMessages warns about messages, tables or streams whose records cannot be renewed. Runs
+// keep these records, but Symfony does not.
 func unreadableMessages(scan *v1alpha1.ScanResult) *v1alpha1.Warning {
 	if scan == nil || scan.Unreadable == 0 {
 		return nil

@@ -32,7 +32,7 @@ func (r *Resource) lossUntil(f warningEvidence) *metav1.Time {
 	if r.State.Required == nil {
 		return nil
 	}
-	return wholeSeconds(f.History.Lost.Until(r.State.Previous.atLeast(*r.State.Required)).Add(time.Second - 1))
+	return wholeSeconds(f.History.Lost.Until(*r.State.Required).Add(time.Second - 1))
 }
 
 // recordsLost warns about missing records. Pruning goes on, because it deletes only older records.
@@ -88,13 +88,8 @@ func (r *Resource) endLoss(history *lossdetect.History) *lossdetect.History {
 // redelivered, or nil if a message can be elsewhere. While that table is empty, a loss affects no
 // message.
 func (r *Resource) soleQueueTable() *v1alpha1.Transport {
-	shared := r.sharesTable() || len(cmp.Or(r.Status.Table, &v1alpha1.TableStatus{}).UncoveredTransports) > 0
-	if shared || r.State.QueueTables > 1 {
-		return nil
-	}
-	// Messages from before a spec change or a lost state may be in transports that the spec no longer has.
-	earlierSpecApplies := r.State.Previous != nil || r.State.Reset != nil
-	if r.State.Required == nil || earlierSpecApplies || !Requirement(&r.Spec).Scans.OneSnapshot {
+	shared := len(cmp.Or(r.Status.Table, &v1alpha1.TableStatus{}).UncoveredTransports) > 0
+	if shared || r.State.QueueTables > 1 || r.State.Required == nil || !inOneTable(&r.Spec) {
 		return nil
 	}
 	transport := ScannedTransports(&r.Spec)[0]
@@ -114,7 +109,7 @@ func (r *Resource) heldRecords(history *lossdetect.History, now time.Time) bool 
 		newest := r.State.NewestRecord.Time
 		return history.Last.Clock.Sub(newest) < protected && now.Sub(newest) < r.cappedLifetime()
 	default:
-		return history.Last.Live > history.Last.Leases && now.Sub(history.Last.Clock) < protected
+		return false
 	}
 }
 
@@ -122,11 +117,6 @@ func (r *Resource) heldRecords(history *lossdetect.History, now time.Time) bool 
 // consumers fail safely, but with an empty one they handle redeliveries twice.
 func (r *Resource) refuseNewTable(f warningEvidence) string {
 	history := f.History
-	if reset := r.State.Reset; reset != nil {
-		return fmt.Sprintf("Table %s is missing. It is not recreated, because the resource's status was unreadable, "+
-			"so the operator cannot tell whether the table held records. Restore it from a backup. "+
-			"Only if no message can be redelivered, allow an empty table with: %s", r.tableName(), r.acknowledgeCommand(reset.ID))
-	}
 	if history == nil || history.Lost == nil || history.Lost.Cause != lossdetect.CauseDropped {
 		return ""
 	}

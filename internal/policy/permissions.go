@@ -24,7 +24,7 @@ func (e *evaluation) mayDryRun() bool {
 	if e.facts.Cluster == nil {
 		return false // A run might be active.
 	}
-	if e.failingGate() != nil || e.deletionIsHeld() {
+	if e.failingGate() != nil {
 		return false
 	}
 	tableFits := e.pruning.TableBlocker == nil // It has no extra column and lacks no index.
@@ -36,12 +36,6 @@ func (e *evaluation) mayDryRun() bool {
 func (e *evaluation) specPermitsDeletion() bool {
 	coversTransports := len(CoveredTransports(&e.Spec)) > 0
 	return !e.Spec.Suspend && coversTransports && e.pruning.ScheduleError == nil
-}
-
-// deletionIsHeld reports whether the warning StatusUnreadable, or an unbounded or unreadable lease,
-// forbids deletion.
-func (e *evaluation) deletionIsHeld() bool {
-	return deletionHold(e.Status.Warnings) != nil || e.pruning.blockedByLeases()
 }
 
 // mustWait reports whether a permitted run cannot start yet. Runs never overlap.
@@ -58,7 +52,7 @@ func (e *evaluation) mustStop(run *ActiveRun) bool {
 	}
 	retentionSafe := e.condition(v1alpha1.ConditionRetentionSafe).Status == metav1.ConditionTrue
 	deletesTooEarly := run.Retention < e.PruneAfter()
-	return !retentionSafe || e.deletionIsHeld() || deletesTooEarly
+	return !retentionSafe || deletesTooEarly
 }
 
 // mayRenew reports whether a run may renew records. It depends on nothing that protects records from

@@ -15,19 +15,12 @@ import (
 type pruningState struct {
 	// ScheduleError is set if the schedule is invalid.
 	ScheduleError error
-	// Blocker is the False gate or the warning that forbids deletion.
+	// Blocker is the False gate that forbids deletion.
 	Blocker *metav1.Condition
 	// TableBlocker is SchemaFacts.DeletionBlocker.
 	TableBlocker *errclass.Failure
 	// AwaitsMigration is true in the CLI if the controller would have migrated the table by now.
 	AwaitsMigration bool
-	// LeaseUnbounded describes another resource whose lease is unbounded.
-	LeaseUnbounded string
-	// LeaseUnreadable explains why the leases of other resources cannot be evaluated.
-	LeaseUnreadable string
-	// HeldBy is the lease id of another resource that delays the deletion of expired records, because
-	// its queue scans have not yet shown that they are unneeded.
-	HeldBy string
 	// Role describes the pruning role.
 	Role RoleFacts
 	// NotStarted explains why a run's pod has not started.
@@ -46,11 +39,6 @@ type pruningState struct {
 
 // deniesRenewal reports whether a failure of the pruning role prevents even a run that only renews.
 func (f RoleFacts) deniesRenewal() bool { return f.Denied != nil && !f.MayRenew }
-
-// blockedByLeases reports whether pruning is refused to protect other resources that share the table.
-func (f pruningState) blockedByLeases() bool {
-	return f.LeaseUnbounded != "" || f.LeaseUnreadable != ""
-}
 
 // pruningHealthy reports whether expired records are being deleted.
 func pruningHealthy(spec *v1alpha1.MessagingInboxSpec, state pruningState) metav1.Condition {
@@ -81,10 +69,6 @@ func pruningHealthy(spec *v1alpha1.MessagingInboxSpec, state pruningState) metav
 		return isFalse(conditionType, v1alpha1.ReasonRunNotStarted, "%s", state.NotStarted)
 	case state.Overdue != "":
 		return isFalse(conditionType, v1alpha1.ReasonRunFailed, "%s", state.Overdue)
-	case state.LeaseUnbounded != "":
-		return isFalse(conditionType, v1alpha1.ReasonLeaseUnbounded, "Nothing is deleted: %s", state.LeaseUnbounded)
-	case state.LeaseUnreadable != "":
-		return isFalse(conditionType, v1alpha1.ReasonLeaseUnreadable, "Nothing is deleted: %s", state.LeaseUnreadable)
 	case state.JobRejected != "":
 		return isFalse(conditionType, v1alpha1.ReasonRunNotStarted, "The pruning Job was rejected: %s", state.JobRejected)
 	case state.Standalone:
@@ -92,11 +76,6 @@ func pruningHealthy(spec *v1alpha1.MessagingInboxSpec, state pruningState) metav
 	case state.LastRun == nil || onlyRenewed(state.LastRun):
 		return isUnknown(conditionType, v1alpha1.ReasonPending,
 			"Waiting for a pruning run to finish. The schedule is %s (%s).", spec.Pruning.Schedule, spec.Pruning.TimeZone)
-	case state.HeldBy != "":
-		return withNotes(afterRun(*state.LastRun),
-			"Some expired records are kept for now. Another MessagingInbox (lease "+state.HeldBy+") shares the table, "+
-				"and has not scanned its queues recently, so its messages may still need them. If this lasts, check that resource's "+
-				"condition RecordsRenewed. If the resource is gone, wait for the warning AbandonedLease, which says what to do.")
 	default:
 		return afterRun(*state.LastRun)
 	}
@@ -126,6 +105,9 @@ func afterRun(run v1alpha1.PruningRun) metav1.Condition {
 	}
 	switch run.Result {
 	case v1alpha1.RunDone:
+		if run.HoldUntil != nil || run.LastingHold { // The message says why expired records remain.
+			return isTrue(conditionType, v1alpha1.ReasonSucceeded, "Job %s: %s", run.Job, run.Message)
+		}
 		return isTrue(conditionType, v1alpha1.ReasonSucceeded, "Job %s %s.", run.Job, deleted)
 	case v1alpha1.RunTimeLimit:
 		// The run's message names the cause, which can also be a lock or a lagging replica.

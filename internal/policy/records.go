@@ -10,7 +10,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
@@ -26,14 +25,9 @@ func (e *evaluation) updateTransports() {
 		return
 	}
 	saveLastRecords(e.Status.Transports, found.LastRecords)
-	if e.facts.Database.Schema.Usable() {
-		e.recordUnusedTransports(e.clock)
-	}
-	if leases := e.facts.Leases.Current; leases != nil { // Otherwise transports of other resources would appear uncovered.
-		table := e.tableStatus()
-		table.UncoveredTransports = uncoveredTransports(table.UncoveredTransports, *found, e.KnownTransports(),
-			leases.Evaluate(lease.Deletion{ID: e.Lease}), cappedRetention(&e.Spec, e.State.Required), e.earliest)
-	}
+	table := e.tableStatus()
+	table.UncoveredTransports = uncoveredTransports(table.UncoveredTransports, *found, e.KnownTransports(),
+		cappedRetention(&e.Spec, e.State.Required), e.earliest)
 }
 
 // updateUndeclared records since when a transport that the spec lacks has had recent records. The time is
@@ -145,10 +139,10 @@ func (r *Resource) KnownTransports() []string {
 // records, so a name stays listed until a complete sample lacks it or it has not been seen for
 // longer than the retention. If there are too many names, idle transports are dropped first.
 func uncoveredTransports(
-	before []v1alpha1.UncoveredTransport, found TransportSample, known []string, leases lease.Verdict,
+	before []v1alpha1.UncoveredTransport, found TransportSample, known []string,
 	retention time.Duration, now time.Time,
 ) []v1alpha1.UncoveredTransport {
-	hasWindow := func(name string) bool { return slices.Contains(known, name) || leases.Covers(name) }
+	hasWindow := func(name string) bool { return slices.Contains(known, name) }
 	var uncovered []v1alpha1.UncoveredTransport
 	for _, old := range before {
 		seen := slices.Contains(found.Others, old.Name)
@@ -165,9 +159,6 @@ func uncoveredTransports(
 			old.Idle = found.isIdle(old.Name, now)
 		}
 		uncovered = append(uncovered, old)
-	}
-	if leases.Unreadable {
-		return uncovered // a new name may belong to another resource
 	}
 	for _, name := range found.Others {
 		isOld := slices.ContainsFunc(uncovered, func(old v1alpha1.UncoveredTransport) bool { return old.Name == name })

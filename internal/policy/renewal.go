@@ -2,7 +2,6 @@ package policy
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"fmt"
 	"math"
 	"slices"
@@ -12,43 +11,43 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
 // require computes the requirement of the transports, which are in the order of the spec.
 func require(spec *v1alpha1.MessagingInboxSpec, transports []redelivery.Transport) redelivery.Requirement {
-	scanned := ScannedTransports(spec)
-	if len(scanned) == 0 {
+	if len(ScannedTransports(spec)) == 0 {
 		return redelivery.Require(transports)
 	}
-	oneSnapshot := true
-	for i, t := range transports {
-		declared := &spec.Transports[i]
-		inTable := t.Type == redelivery.Doctrine && canScan(declared) && queueLocation(declared) == queueLocation(scanned[0])
-		waitsElsewhere := t.Redelivers() && !inTable
-		declaresRedelivery := t.Window.IsSet() || t.ReplayWindow.Value > 0 // from a place that no scan sees
-		if waitsElsewhere || declaresRedelivery {
-			oneSnapshot = false
-		}
-	}
-	return redelivery.RequireWithRenewal(transports, redelivery.NewScans(spec.Redelivery.GetMaxDowntime(), oneSnapshot))
+	return redelivery.RequireWithRenewal(transports, redelivery.Threshold(spec.Redelivery.GetMaxDowntime()))
 }
 
-// hasDeadline reports whether scans have a deadline. They have none if Symfony never deletes records,
-// or if no scan could renew them in time, which RetentionSafe reports.
-func hasDeadline(policy redelivery.RenewalPolicy, applicationPeriod time.Duration) bool {
-	return policy.Lag > 0 && applicationPeriod > policy.Lag &&
-		applicationPeriod < v1alpha1.ApplicationNeverDeletes.Duration()
+// inOneTable reports whether a message can wait nowhere but in one scanned Doctrine table.
+func inOneTable(spec *v1alpha1.MessagingInboxSpec) bool {
+	scanned := ScannedTransports(spec)
+	if len(scanned) == 0 {
+		return false
+	}
+	for i, t := range declaredTransports(spec) {
+		declared := &spec.Transports[i]
+		inTable := t.Type == redelivery.Doctrine && canScan(declared) && queueLocation(declared) == queueLocation(scanned[0])
+		declaresRedelivery := t.Window.IsSet() || t.ReplayWindow.Value > 0 // from a place that no scan sees
+		waitsElsewhere := t.Redelivers() && !inTable
+		if waitsElsewhere || declaresRedelivery {
+			return false
+		}
+	}
+	return true
 }
 
 // RenewalPlan holds the settings of pruner.Renewal. It is zero if no queue is scanned.
 type RenewalPlan struct {
-	Policy      redelivery.RenewalPolicy `json:"policy"`
-	Scope       string                   `json:"scope"`
-	MaxAge      time.Duration            `json:"maxAge"`
-	MaxDowntime time.Duration            `json:"maxDowntime"`
-	Collected   time.Duration            `json:"collected"`
+	Enabled     bool          `json:"enabled"`
+	Rule        lease.Rule    `json:"rule"`
+	MaxAge      time.Duration `json:"maxAge"`
+	MaxDowntime time.Duration `json:"maxDowntime"`
 }
 
 // planRenewal derives the renewal settings from the spec, the number of queue tables and the age at
@@ -57,100 +56,77 @@ func planRenewal(spec *v1alpha1.MessagingInboxSpec, queueTables int, history *lo
 	if !Renews(spec, queueTables) {
 		return RenewalPlan{}
 	}
-	transports := declaredTransports(spec)
-	margin := spec.Retention.GetMarginPercent()
-	requirement := require(spec, transports)
-	scanned := ScannedTransports(spec)
-	maxDowntime := spec.Redelivery.GetMaxDowntime()
-	plan := RenewalPlan{Policy: requirement.RenewalPolicy(margin), MaxAge: math.MaxInt64, MaxDowntime: maxDowntime}
-	if len(scanned) == 0 { // Undeclared tables affect the safe cutoff, but not the required retention.
-		plan.Policy = redelivery.RequireWithRenewal(transports, redelivery.NewScans(maxDowntime, false)).RenewalPolicy(margin)
-	}
-	limit := cappedRetention(spec, requiredRetention(spec, requirement))
-	if declared := redelivery.Require(transports); redelivery.Protects(limit, declared, margin) {
-		plan.Policy.Declared, _ = declared.WithMargin(margin)
-	}
 	application := spec.Retention.ApplicationPeriod.Duration()
 	if history != nil && history.EarlyPurge != nil {
 		application = min(application, history.EarlyPurge.Age)
 	}
-	// A second table shortens the deadline. The safe cutoff does not rely on this: a run counts the tables itself.
-	if separate := plan.Policy.WithoutSnapshot(); queueTables > 1 && hasDeadline(separate, application) {
-		plan.Policy = separate
+	rule := leaseRule(spec, application)
+	if RetentionSafe(spec, Requirement(spec)).Status != metav1.ConditionTrue {
+		rule.Required = 0
 	}
-	if hasDeadline(plan.Policy, application) {
-		plan.Policy.ApplicationPeriod = application
-	}
-	plan.Collected = min(application, redelivery.DefaultInboxRetention) // A verdict must not rely on a declaration.
-	scope := CoveredTransports(spec)
-	for _, transport := range scanned {
-		scope = append(scope, queueLocation(transport))
+	plan := RenewalPlan{Enabled: true, Rule: rule, MaxAge: math.MaxInt64, MaxDowntime: spec.Redelivery.GetMaxDowntime()}
+	for _, transport := range ScannedTransports(spec) {
 		if _, maxAge := DeclaredMaxAge(transport); maxAge != nil {
 			plan.MaxAge = min(plan.MaxAge, maxAge.Duration.Duration)
 		}
 	}
-	for _, table := range NamedTables(spec) {
-		scope = append(scope, "table "+table)
-	}
-	slices.Sort(scope)
-	plan.Scope = fmt.Sprintf("%.8x", sha256.Sum256(fmt.Appendf(nil, "%q", slices.Compact(scope))))
 	return plan
 }
 
-// updateRenewal plans the renewal and copies the scan state from the lease. The last known state stays
-// while the leases cannot be read.
-func (e *evaluation) updateRenewal() {
-	e.Renewal = planRenewal(&e.Spec, e.State.QueueTables, e.History)
-	leases := e.facts.Leases.Current
-	if e.Renewal.Scope == "" {
-		e.Status.Renewal = nil
+// leaseRule returns the rule of a spec whose runs scan. application is the age at which Symfony deletes records.
+func leaseRule(spec *v1alpha1.MessagingInboxSpec, application time.Duration) lease.Rule {
+	transports := declaredTransports(spec)
+	margin := spec.Retention.GetMarginPercent()
+	rule := lease.Rule{Threshold: redelivery.Threshold(spec.Redelivery.GetMaxDowntime())}
+	required := requiredRetention(spec, redelivery.RequireWithRenewal(transports, rule.Threshold))
+	if required == nil {
+		return rule
 	}
-	if e.Renewal.Scope == "" || leases == nil {
-		return
+	rule.Required = *required
+	if byMaxAge := redelivery.Require(transports); redelivery.Protects(cappedRetention(spec, required), byMaxAge, margin) {
+		rule.RequiredByMaxAge, _ = byMaxAge.WithMargin(margin)
 	}
-	state := leases.ScanState(e.Lease, e.Renewal.Scope)
-	if e.facts.Standalone && state.LastScan.IsZero() {
-		return // A manifest has no deadline for its first scan.
+	if inOneTable(spec) {
+		rule.SnapshotSpacing = redelivery.SnapshotSpacing(transports, margin)
 	}
-	e.Status.Renewal = renewalStatus(&e.Spec, e.Renewal.Policy, state, e.Status.Renewal, e.clock)
-	if e.ownsManifestLease() {
-		// A manifest does not say who runs it, or when. Its run reports a missed deadline itself.
-		e.Status.Renewal.Deadline = nil
-		e.Status.Renewal.LastLateScan = nil
+	// Scans have no deadline if Symfony never deletes records, or if no scan could be in time.
+	if application != v1alpha1.ApplicationNeverDeletes.Duration() {
+		rule.MaxPause = max(application-*required, 0)
 	}
+	return rule
 }
 
-// renewalStatus describes the scan state. previous is the last status, or nil.
-func renewalStatus(
-	spec *v1alpha1.MessagingInboxSpec, policy redelivery.RenewalPolicy, state redelivery.ScanState,
-	previous *v1alpha1.RenewalStatus, now time.Time,
-) *v1alpha1.RenewalStatus {
-	status := &v1alpha1.RenewalStatus{LastScan: timeOrNil(state.LastScan)}
-	if now.Before(state.HoldUntil) && state.SafeCutoff.Before(state.LastScan.Add(-Period(spec))) {
-		status.HoldUntil = timeOrNil(state.HoldUntil)
+// recordScan adds the scan of a run to the status.
+func recordScan(status *v1alpha1.RenewalStatus, scan *v1alpha1.ScanResult) {
+	status.Outboxes = scan.Outboxes
+	if scan.StartedAt == nil {
+		return
 	}
-	previous = cmp.Or(previous, &v1alpha1.RenewalStatus{})
-	status.Outboxes = previous.Outboxes
-	switch late := timeOrNil(state.LastLate); {
-	case previous.Deadline.Before(status.LastScan): // A run does not know the deadline of the first scan.
-		status.LastLateScan = status.LastScan
-	case late != nil && (previous.LastScan == nil || previous.LastScan.Before(late)):
-		status.LastLateScan = late
-	default: // The lease keeps a late scan after its warning has ended.
-		status.LastLateScan = previous.LastLateScan
+	// The run knows the scans of an earlier resource or of cron. The status knows the deadline of the first scan.
+	if scan.MissedDeadline != nil || status.Deadline.Before(scan.StartedAt) {
+		status.LastLateScan = scan.StartedAt
 	}
-	if policy.ApplicationPeriod == 0 {
-		return status // Scans have no deadline.
+	status.LastScan = scan.StartedAt
+	status.Deadline = nil // updateRenewal sets the next one.
+}
+
+// updateRenewal plans the renewal, and sets the deadline of the next scan.
+func (e *evaluation) updateRenewal() {
+	e.Renewal = planRenewal(&e.Spec, e.State.QueueTables, e.History)
+	if !e.Renewal.Enabled || e.facts.Standalone { // The run of a manifest reports a missed deadline itself.
+		e.Status.Renewal = nil
+		return
 	}
-	switch {
-	case !state.LastScan.IsZero():
-		status.Deadline = timeOrNil(policy.Deadline(state, policy.ApplicationPeriod))
-	case previous.Deadline != nil:
-		status.Deadline = previous.Deadline
-	default: // The first scan gets as much time as any other.
-		status.Deadline = timeOrNil(policy.Deadline(redelivery.ScanState{LastScan: now}, policy.ApplicationPeriod))
+	status := cmp.Or(e.Status.Renewal, &v1alpha1.RenewalStatus{})
+	e.Status.Renewal = status
+	switch maxPause := e.Renewal.Rule.MaxPause; {
+	case maxPause == 0:
+		status.Deadline = nil
+	case status.LastScan != nil:
+		status.Deadline = wholeSeconds(status.LastScan.Add(maxPause))
+	case status.Deadline == nil: // The first scan gets as much time as any other.
+		status.Deadline = wholeSeconds(e.clock.Add(maxPause))
 	}
-	return status
 }
 
 // lastScan returns the scan of the last run, or nil. A run that cannot start, or that ended in an
@@ -182,16 +158,13 @@ func timeOrNil(t time.Time) *metav1.Time {
 // recordsRenewed reports the last run's renewal, unless a problem with the database or the table prevents
 // further runs.
 func (e *evaluation) recordsRenewed() metav1.Condition {
-	if e.Renewal.Scope == "" {
+	if !e.Renewal.Enabled {
 		return omitted(v1alpha1.ConditionRecordsRenewed)
 	}
 	database := &e.facts.Database
 	renewed := renewalCondition(&e.Spec, e.Status.Renewal, cmp.Or(e.facts.Scan, e.pruning.lastScan()), e.clock)
 	if renewed.Status == metav1.ConditionFalse {
 		return renewed
-	}
-	if e.facts.Standalone && renewed.Status == metav1.ConditionTrue {
-		renewed = e.lastRenewal()
 	}
 	preventsRuns := database.Inspected && !database.Schema.Renewable
 	if renewed.Reason == v1alpha1.ReasonSuspended || !preventsRuns {
@@ -202,27 +175,6 @@ func (e *evaluation) recordsRenewed() metav1.Condition {
 		gate = v1alpha1.ConditionDatabaseReachable
 	}
 	return isUnknown(renewed.Type, v1alpha1.ReasonBlocked, "Nothing is renewed while %s is False.", gate)
-}
-
-// lastRenewal is RecordsRenewed for a check that found a stored scan and no problem. Only the lease of a
-// deployed resource has a deadline, which shows that runs continue.
-func (e *evaluation) lastRenewal() metav1.Condition {
-	const conditionType = v1alpha1.ConditionRecordsRenewed
-	status := e.Status.Renewal
-	last := "Records were last renewed at " + instantText(status.LastScan.Time)
-	if e.ownsManifestLease() {
-		return isUnknown(conditionType, v1alpha1.ReasonPending, "%s. A check cannot tell whether runs continue.%s", last, holdNote(status))
-	}
-	return isTrue(conditionType, v1alpha1.ReasonSucceeded, "%s.%s", last, holdNote(status))
-}
-
-// holdNote returns a space and a sentence about the hold, or "".
-func holdNote(status *v1alpha1.RenewalStatus) string {
-	if status.HoldUntil == nil {
-		return ""
-	}
-	return fmt.Sprintf(" Deletion is on hold until %s, because a message that no scan has seen may still need an old record.",
-		instantText(status.HoldUntil.Time))
 }
 
 // renewalCondition reports whether the records of waiting messages are being renewed. status is nil if
@@ -252,10 +204,10 @@ func renewalCondition(
 	case problem != "":
 		return isFalse(conditionType, v1alpha1.ReasonRenewalIncomplete, "%s", problem)
 	case status.LastScan != nil:
-		return isTrue(conditionType, v1alpha1.ReasonSucceeded, "The records of %s are renewed.%s", scannedMessages(scan), holdNote(status))
-	case len(scan.Queues) > 0: // The scan was read-only, or the table has been reset since.
+		return isTrue(conditionType, v1alpha1.ReasonSucceeded, "The records of %s are renewed.", scannedMessages(scan))
+	case len(scan.Queues) > 0: // The scan was read-only.
 		return isUnknown(conditionType, v1alpha1.ReasonPending,
-			"The records of %s can be renewed, but the lease has no scan yet.", scannedMessages(scan))
+			"The records of %s can be renewed. A check cannot tell whether runs do so.", scannedMessages(scan))
 	default:
 		return isUnknown(conditionType, v1alpha1.ReasonPending, "No scan of the queues has completed yet.")
 	}

@@ -80,7 +80,7 @@ func (e *evaluation) explainRefusals() {
 
 // refusalCause returns the condition that explains why a run of the spec cannot delete.
 func (e *evaluation) refusalCause(spec *v1alpha1.MessagingInboxSpec) *metav1.Condition {
-	return cmp.Or(e.failingGate(), deletionHold(e.Status.Warnings), new(pruningHealthy(spec, e.pruning)))
+	return cmp.Or(e.failingGate(), new(pruningHealthy(spec, e.pruning)))
 }
 
 func (r *Resource) refuseRequest(message string) {

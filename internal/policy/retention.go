@@ -40,10 +40,10 @@ func RetentionSafe(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Req
 			"The window of transport %s exceeds 292 years. Correct its redelivery settings.", requirement.Deciding)
 	case requirement.Deciding == "":
 		return isTrue(conditionType, v1alpha1.ReasonSucceeded, "No transport requires inbox records.")
-	case redelivery.Protects(effective, requirement, margin) && scheduleTooRare(spec, requirement):
+	case redelivery.Protects(effective, requirement, margin) && scheduleTooRare(spec):
 		return isFalse(conditionType, v1alpha1.ReasonTooShort,
 			"%s too rare to renew records before Symfony deletes them after %s. %s",
-			runsAre(spec), display.WithDays(spec.Retention.ApplicationPeriod.Duration()), scheduleAdvice(spec, requirement))
+			runsAre(spec), display.WithDays(spec.Retention.ApplicationPeriod.Duration()), scheduleAdvice(spec))
 	case redelivery.Protects(effective, requirement, margin):
 		return isTrue(conditionType, v1alpha1.ReasonSucceeded, "%s and covers the %s that transport %s requires.%s%s",
 			period, display.WithDays(required), requirement.Deciding, unverifiedMaxAges(requirement), shortWindowNote(requirement))
@@ -53,17 +53,13 @@ func RetentionSafe(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Req
 	}
 }
 
-// retentionSafe extends RetentionSafe with a lowered applicationPeriod.
+// retentionSafe extends RetentionSafe with notes.
 func (e *evaluation) retentionSafe() metav1.Condition {
 	safe := RetentionSafe(&e.Spec, Requirement(&e.Spec))
-	if lowered := e.checkApplicationPeriod(); lowered != nil && safe.Status == metav1.ConditionTrue {
-		return *lowered
-	}
 	if safe.Status == metav1.ConditionTrue {
 		safe = withNotes(safe, e.longDefaultNote())
 	}
-	// revertedNote comes last, because it can end with a command.
-	return withNotes(safe, e.facts.Records.lossDetectionNote(), e.symfonyFirstNote(), e.revertedNote())
+	return withNotes(safe, e.facts.Records.lossDetectionNote(), e.symfonyFirstNote())
 }
 
 // longDefaultNote says that the default period keeps records for longer than a week. It returns "" if

@@ -58,12 +58,9 @@ func (d *Decision) recordPruningRuns(jobs PruningJobs) {
 		d.Status.Pruning = cmp.Or(d.Status.Pruning, &v1alpha1.PruningStatus{})
 		d.Status.Pruning.LastRun = new(*result)
 		d.Status.Pruning.RowsDeleted += result.RowsDeleted
-		if result.Scan != nil { // A run without a scan must not resolve the alert about a stuck outbox.
+		if result.Scan != nil {
 			d.Status.Renewal = cmp.Or(d.Status.Renewal, &v1alpha1.RenewalStatus{})
-			d.Status.Renewal.Outboxes = result.Scan.Outboxes
-		}
-		if result.Result != v1alpha1.RunStopped || run.MayHaveStarted {
-			d.recordCutoff(result)
+			recordScan(d.Status.Renewal, result.Scan)
 		}
 		if result.Result == v1alpha1.RunStopped {
 			d.Events = append(d.Events, Event{Reason: "RunStopped", Action: "Prune", Message: fmt.Sprintf("Job %s was stopped.", result.Job)})
@@ -85,21 +82,6 @@ func (r EndedRun) Outcome() (result v1alpha1.RunResult, message string) {
 	return v1alpha1.RunFailed, message
 }
 
-// dropHoldMessage removes the message of a run that was on hold once deletion is no longer delayed. The
-// message would otherwise announce a hold until the next run.
-func (e *evaluation) dropHoldMessage() {
-	run := e.Status.Pruning.LastRun
-	if run == nil {
-		return
-	}
-	wasHeld := run.Result == v1alpha1.RunDone && run.Scan != nil && run.Cutoff == nil
-	onHold := e.Status.Renewal != nil && e.Status.Renewal.HoldUntil != nil
-	behind := !e.State.BehindSince.IsZero()
-	if wasHeld && !onHold && !behind {
-		run.Message = ""
-	}
-}
-
 // planRuns decides which Jobs to stop and to start.
 func (e *evaluation) planRuns() {
 	cluster := e.facts.Cluster
@@ -107,7 +89,7 @@ func (e *evaluation) planRuns() {
 		return
 	}
 	jobs := &cluster.Pruning
-	e.pruning.Blocker = cmp.Or(e.falseGate(), deletionHold(e.Status.Warnings))
+	e.pruning.Blocker = e.falseGate()
 	e.pruning.JobRejected = jobs.StartRejection
 	if jobs.Active != nil {
 		e.superviseRun(jobs.Active, jobs.StopRejection)

@@ -4,10 +4,8 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
-	"time"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/internal/schedule"
 )
 
@@ -39,34 +37,18 @@ const DefaultSchedule = "H * * * *"
 
 // scheduleTooRare reports whether a scheduled run would miss its renewal deadline. It is false for an
 // invalid schedule, which PruningHealthy reports.
-func scheduleTooRare(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement) bool {
-	policy := requirement.RenewalPolicy(spec.Retention.GetMarginPercent())
+func scheduleTooRare(spec *v1alpha1.MessagingInboxSpec) bool {
 	application := spec.Retention.ApplicationPeriod.Duration()
 	ticks, err := schedule.Parse(string(spec.Pruning.Schedule), spec.Pruning.TimeZone, 0)
-	if err != nil || policy.Interval == 0 || !hasDeadline(policy, application) {
+	if err != nil || len(ScannedTransports(spec)) == 0 || application == v1alpha1.ApplicationNeverDeletes.Duration() {
 		return false
 	}
+	rule := leaseRule(spec, application)
 	// Runs do not overlap, so a long run delays the next scan.
-	runTime := spec.Pruning.MaxDuration.Duration.Duration
-	longest := max(ticks.LongestInterval(), runTime)
-	now := time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC) // fixed, so that the result never changes
-	tolerated := policy.Deadline(redelivery.ScanState{LastScan: now}, application).Sub(now)
-	switch {
-	case longest > tolerated:
-		return true
-	case longest <= max(policy.Interval, (tolerated-policy.Hold)/3): // The deadline counts at most three pauses.
-		return false
-	}
-	// The deadline depends on how the pauses follow each other, so play the schedule for several application
-	// periods. Frequent ticks are thinned, but never to more than a quarter of the longest pause.
-	const runs, runsPerPeriod = 800, 168
-	var state redelivery.ScanState
-	policy.ApplicationPeriod = application
-	for i := 0; i < runs && state.LastLate.IsZero(); i++ {
-		now = ticks.Next(now.Add(max(runTime, min(application/runsPerPeriod, longest/4)) - 1))
-		state = policy.Advance(state, redelivery.Scan{Start: now, End: now})
-	}
-	return !state.LastLate.IsZero()
+	longest := max(ticks.LongestInterval(), spec.Pruning.MaxDuration.Duration.Duration)
+	// One scan can miss a message, so its record must survive two intervals.
+	oldestRecord := rule.Threshold + 2*longest
+	return longest > rule.MaxPause || oldestRecord > application
 }
 
 // runsAre starts a sentence about the runs. It names the schedule only if the manifest sets it.
@@ -78,10 +60,10 @@ func runsAre(spec *v1alpha1.MessagingInboxSpec) string {
 }
 
 // scheduleAdvice says how to fix a schedule that is too rare.
-func scheduleAdvice(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement) string {
+func scheduleAdvice(spec *v1alpha1.MessagingInboxSpec) string {
 	frequent := *spec
 	frequent.Pruning.Schedule = DefaultSchedule
-	if scheduleTooRare(&frequent, requirement) {
+	if scheduleTooRare(&frequent) {
 		return "Raise Symfony's inbox.retention, then spec.retention.applicationPeriod."
 	}
 	return fmt.Sprintf("Set spec.pruning.schedule to %q.", DefaultSchedule)

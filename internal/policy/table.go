@@ -15,7 +15,7 @@ import (
 func (e *evaluation) updateTable() {
 	if sample := e.facts.Records.Sample; sample != nil {
 		table := e.tableStatus()
-		table.Rows = max(sample.Rows-e.leaseRows(), 0)
+		table.Rows = sample.Rows
 		table.Bytes = sample.Bytes
 		table.OldestRecord = timestamp(sample.Oldest)
 		e.State.NewestRecord = timestamp(sample.Newest)
@@ -25,14 +25,6 @@ func (e *evaluation) updateTable() {
 func (r *Resource) tableStatus() *v1alpha1.TableStatus {
 	r.Status.Table = cmp.Or(r.Status.Table, &v1alpha1.TableStatus{})
 	return r.Status.Table
-}
-
-// leaseRows returns the last known number of lease rows.
-func (e *evaluation) leaseRows() int64 {
-	if leases := e.facts.Leases.Current; leases != nil {
-		return int64(len(leases.RowIDs))
-	}
-	return cmp.Or(e.History, &lossdetect.History{}).Last.Leases
 }
 
 func timestamp(instant *time.Time) *metav1.Time {
@@ -63,43 +55,17 @@ func (e *evaluation) updateHistory() {
 	}
 	if e.facts.Records.Sample != nil {
 		sample := *e.facts.Records.Sample
-		sample.Leases = e.leaseRows()
 		sample.Covered = CoveredTransports(&e.Spec)
 		sample.Protected = e.ProtectedAge()
 		sample.Retention = e.lifetime()
 		sample.CanaryMaxAge = e.cappedLifetime()
 		sample.Cutoff, sample.PruningIdle = e.pruningCutoff(e.now)
-		if e.othersMayHavePruned() {
-			// Another resource may prune any record that the lease does not require.
-			sample.Retention = sample.Protected
-			sample.CanaryMaxAge = sample.Protected
-		}
 		e.History = lossdetect.Advance(e.History, sample)
 	}
 	if e.History != nil && e.History.NeedsSaving(e.State.History) {
 		e.State.History = e.History
-		if sample := e.facts.Records.Sample; sample != nil {
-			e.recordApplicationCutoff(sample.Ages, e.clock)
-		}
-	}
-	if e.History != nil && e.History.Lost != nil {
-		e.State.LastLoss = e.History.Lost.FoundAt.UTC()
 	}
 	e.endHarmlessLoss()
-}
-
-// othersMayHavePruned reports whether another resource can explain a deletion since the previous sample.
-// The lease that a trial or a rename has left behind explains none.
-func (e *evaluation) othersMayHavePruned() bool {
-	leases := e.facts.Leases.Current
-	if leases == nil {
-		return e.sharesTable()
-	}
-	previousSample := leases.Now
-	if e.History != nil {
-		previousSample = e.History.Last.Clock
-	}
-	return leases.OtherWriterActive(e.Lease, previousSample)
 }
 
 // terminationDelay is how long the pod of a deleted Job may keep running.

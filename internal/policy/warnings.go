@@ -9,7 +9,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 )
 
@@ -19,14 +18,6 @@ type warningEvidence struct {
 	History *lossdetect.History
 	// Scan is the scan of the last run, or nil.
 	Scan *v1alpha1.ScanResult
-	// Leases are the leases in the table, or nil if they were not read.
-	Leases *lease.Set
-	// AwaitsTakeover is true if the next scan may end the delay that another lease causes.
-	AwaitsTakeover bool
-	// ManifestRetention is the longer retention of an earlier version of a manifest, or nil.
-	ManifestRetention *lease.Previous
-	// WriteFailure and ReleaseFailure are those of LeaseFacts.
-	WriteFailure, ReleaseFailure string
 	// Now is the time of the evaluation.
 	Now time.Time
 }
@@ -35,14 +26,6 @@ func (e *evaluation) evidence() warningEvidence {
 	f := warningEvidence{History: e.History, Scan: e.facts.Scan, Now: e.earliest}
 	if pruning := e.Status.Pruning; f.Scan == nil && pruning != nil && pruning.LastRun != nil {
 		f.Scan = pruning.LastRun.Scan
-	}
-	leases := &e.facts.Leases
-	f.WriteFailure = leases.WriteFailure
-	f.ReleaseFailure = leases.ReleaseFailure
-	f.Leases = leases.Current
-	f.AwaitsTakeover = e.awaitsTakeover()
-	if e.ownsManifestLease() && leases.Current != nil {
-		f.ManifestRetention = leases.Current.PreviousRetention(e.claim())
 	}
 	return f
 }
@@ -63,12 +46,7 @@ func (r *Resource) warnings(f warningEvidence) []v1alpha1.Warning {
 		r.recordsLost(f),
 		r.foreignPurge(f.History),
 		r.renewalOverdue(f),
-		r.windowGrew(f.Now),
-		r.statusUnreadable(),
-		cmp.Or(r.previousRetention(), r.loweredManifestRetention(f)),
 		unreadableMessages(f.Scan),
-		r.abandonedLease(f),
-		leaseUnwritable(f.WriteFailure),
 	} {
 		if w == nil {
 			continue
@@ -114,24 +92,11 @@ func warningReason(inbox *v1alpha1.MessagingInbox) string {
 	}
 }
 
-// deletionHold returns RecordsProtected for the first warning that forbids deletion, or nil.
-func deletionHold(warnings []v1alpha1.Warning) *metav1.Condition {
-	i := slices.IndexFunc(warnings, func(w v1alpha1.Warning) bool { return w.HoldsDeletion })
-	if i < 0 {
-		return nil
-	}
-	return new(RecordsProtected(warnings[i : i+1]))
-}
-
 // acknowledge ends the warning that the annotation names, and returns the history to use from now
 // on. Only a warning in the status can be acknowledged, because the user has seen no other. The
 // state may already hold a later event, so its id must match too.
 func (r *Resource) acknowledge(history *lossdetect.History) *lossdetect.History {
 	id := r.Annotations[v1alpha1.AcknowledgeAnnotation]
-	state := &r.State
-	if p := state.Reverted; p != nil && id == eventID("reverted", p.Until) { // RetentionSafe shows this id.
-		state.Reverted = nil
-	}
 	i := slices.IndexFunc(r.Status.Warnings, func(w v1alpha1.Warning) bool { return w.ID == id })
 	if id == "" || i < 0 {
 		return history
@@ -141,12 +106,6 @@ func (r *Resource) acknowledge(history *lossdetect.History) *lossdetect.History 
 		return r.endLoss(history)
 	case renewal.LastLateScan != nil && id == eventID("late", renewal.LastLateScan.Time):
 		renewal.LastLateScan = nil
-	case state.Reset != nil && id == state.Reset.ID:
-		state.Reset = nil
-	case state.Previous != nil && id == eventID("previous", state.Previous.Until):
-		state.Previous = nil
-	case r.Status.Warnings[i].Reason == v1alpha1.ReasonWindowGrew:
-		state.AcknowledgedGrowth = id
 	}
 	return history
 }

@@ -158,3 +158,25 @@ func DeclaredMaxAge(failure *v1alpha1.Transport) (field string, longest *v1alpha
 		return "maxAge", failure.Redelivery.MaxAge
 	}
 }
+
+// updateRequirement records the windows of the transports and the retention that they require.
+func (e *evaluation) updateRequirement() {
+	requirement := Requirement(&e.Spec)
+	e.State.Required = requiredRetention(&e.Spec, requirement)
+	e.Status.Transports = transportStatuses(requirement, LastRecords(e.Status.Transports))
+	status := &v1alpha1.RetentionStatus{ApplicationPeriod: e.Spec.Retention.ApplicationPeriod.Compact()}
+	if rounded, bounded := requirement.Recommended(e.Spec.Retention.GetMarginPercent(), effectiveRetention(&e.Spec)); bounded {
+		status.Required = &v1alpha1.CompactDuration{Duration: rounded}
+	}
+	e.Status.Retention = status
+	status.PruneAfter = &v1alpha1.CompactDuration{Duration: e.PruneAfter()}
+}
+
+// requiredRetention returns the longest window plus the margin, or nil if it is unbounded.
+func requiredRetention(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement) *time.Duration {
+	required, bounded := requirement.WithMargin(spec.Retention.GetMarginPercent())
+	if !bounded || len(requirement.Undeclared) > 0 {
+		return nil
+	}
+	return &required
+}

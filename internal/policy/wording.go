@@ -1,10 +1,7 @@
 package policy
 
 import (
-	"cmp"
 	"fmt"
-	"regexp"
-	"strings"
 )
 
 // wording holds the advice that depends on the reader. The user of a manifest without a cluster has no
@@ -52,25 +49,4 @@ func (r *Resource) offerAcknowledge(offer, id string) string {
 		return ""
 	}
 	return fmt.Sprintf(offer, r.acknowledgeCommand(id))
-}
-
-// releaseCommand returns the command that releases a lease. warningID is the id of the warning about it.
-func (r *Resource) releaseCommand(leaseID, warningID string) string {
-	if r.wording().canAcknowledge {
-		return r.acknowledgeCommand(warningID)
-	}
-	return fmt.Sprintf("inbox release-lease %s -f %s", leaseID, r.manifestArgument())
-}
-
-// manifestArgument returns the value of -f in a command, or a placeholder if the file is unknown.
-func (r *Resource) manifestArgument() string { return shellWord(cmp.Or(r.manifestFile, "FILE")) }
-
-var plainWord = regexp.MustCompile(`^[\w./-]+$`)
-
-// shellWord quotes text for a POSIX shell, if that is necessary.
-func shellWord(text string) string {
-	if plainWord.MatchString(text) {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }

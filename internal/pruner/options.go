@@ -18,8 +18,8 @@ import (
 type Options struct {
 	// Contract names the table.
 	Contract dbschema.Contract
-	// Retention is how long a record is kept, counted from its handled-at time. A longer lease
-	// postpones deletion.
+	// Retention is how long a record is kept, counted from its handled-at time. The lease rows can
+	// postpone deletion.
 	Retention time.Duration
 	// Required is the redelivery window with its margin. A run refuses to start when
 	// Retention is shorter.
@@ -27,9 +27,7 @@ type Options struct {
 	// Transports lists the transports to prune. It must not be empty. Records of other transports are
 	// kept.
 	Transports []string
-	// Lease is the id of the run's own lease. If empty, all leases belong to other resources.
-	Lease string
-	// Renewal, if set, renews records before any is deleted. It requires Lease.
+	// Renewal, if set, renews records before any is deleted.
 	Renewal *Renewal
 	// RenewOnly ends the run after the renewal. Retention and Required are then ignored.
 	RenewOnly bool
@@ -65,8 +63,6 @@ func (o *Options) check() *refusal {
 	switch {
 	case len(o.Transports) == 0:
 		return refuse(ReasonInvalidOptions, "there is no transport to prune. Set inbox: true on a transport")
-	case o.Renewal != nil && (!lease.ValidID(o.Lease) || o.Renewal.Scope == ""):
-		return refuse(ReasonInvalidOptions, "renewal needs a lease id and a scope")
 	case o.RenewOnly:
 		return nil
 	case o.Retention <= 0:
@@ -79,7 +75,7 @@ func (o *Options) check() *refusal {
 			"the retention of %s is shorter than the required window of %s. Raise the retention to %[2]s or more",
 			o.Retention, o.Required)
 	case slices.Contains(o.Transports, lease.TransportName):
-		return refuse(ReasonInvalidOptions, "the transport name %s is reserved for leases", lease.TransportName)
+		return refuse(ReasonInvalidOptions, "the transport name %s is reserved for lease rows", lease.TransportName)
 	case o.BatchSize < 1:
 		return refuse(ReasonInvalidOptions, "the batch size is %d; it must be at least 1", o.BatchSize)
 	case o.MaxDuration <= 0:

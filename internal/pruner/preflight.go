@@ -73,7 +73,7 @@ func checkDatabase(ctx context.Context, conn pgx.Tx, o Options) (table, error) {
 		return t, err
 	}
 	if err = requirePrivileges(ctx, conn, o, "INSERT"); errors.As(err, &refused) {
-		t.scanProblem = "the lease cannot be written. " + refused.message
+		t.scanProblem = "the lease row cannot be written. " + refused.message
 		return t, nil
 	}
 	return t, err
@@ -86,11 +86,9 @@ func checkDeletion(ctx context.Context, conn pgx.Tx, o Options, verdict dbschema
 			return &refusal{reason: finding.Reason, message: finding.Message}
 		}
 	}
-	privileges := []string{"SELECT", "DELETE"}
+	privileges := []string{"SELECT", "INSERT", "UPDATE", "DELETE"} // Every run writes its lease row.
 	if o.DryRun {
 		privileges = []string{"SELECT"}
-	} else if o.Renewal != nil {
-		privileges = []string{"SELECT", "INSERT", "UPDATE", "DELETE"}
 	}
 	if err := requirePrivileges(ctx, conn, o, privileges...); err != nil || o.MaxReplicaLag == 0 {
 		return err

@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/display"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
@@ -26,7 +27,11 @@ import (
 func Prune(ctx context.Context, conn *pgx.Conn, o Options, progress func(Progress)) (Report, error) {
 	r := newRun(conn, o, progress)
 	err := r.prune(ctx)
-	return r.complete(ctx, err)
+	report, err := r.complete(ctx, err)
+	if r.advice != "" {
+		report.note("%s", r.advice)
+	}
+	return report, err
 }
 
 func newRun(conn *pgx.Conn, o Options, progress func(Progress)) *run {
@@ -44,18 +49,20 @@ func newRun(conn *pgx.Conn, o Options, progress func(Progress)) *run {
 
 // run holds the state of one call to Prune.
 type run struct {
-	options       Options
-	conn          *pgx.Conn
-	progress      func(Progress)
-	started       time.Time
-	until         time.Time // the time limit
-	session       *session
-	table         table
-	cutoff        time.Time // records handled before it are expired
-	deleter       *deleter
-	expiredLeases []string // message ids of expired lease rows
-	replicas      replicaMonitor
-	report        Report
+	options  Options
+	conn     *pgx.Conn
+	progress func(Progress)
+	started  time.Time
+	until    time.Time // the time limit
+	session  *session
+	table    table
+	cutoff   time.Time // records handled before it are deleted; zero if none may be
+	deleter  *deleter
+	recorded lease.Result // the row that the run has written
+	leases   lease.Set    // the lease rows as last read
+	replicas replicaMonitor
+	advice   string // ends the report's message, because it ends with a statement to copy
+	report   Report
 }
 
 // begin checks whether the run may start.
@@ -78,12 +85,14 @@ func (r *run) prune(ctx context.Context) (err error) {
 	if err = r.begin(ctx); err != nil {
 		return err
 	}
+	// Renew before taking the advisory lock, so that another run cannot prevent the renewal.
 	if r.options.Renewal != nil {
-		// Renew before taking the advisory lock, so that another resource's run on the same table cannot
-		// prevent the renewal.
-		if err = r.renew(ctx); err != nil {
-			return err
-		}
+		err = r.renew(ctx)
+	} else {
+		err = r.recordScan(ctx, lease.Scan{})
+	}
+	if err != nil {
+		return err
 	}
 	if r.options.RenewOnly {
 		r.report.setResult(ResultDone, ReasonCompleted)
@@ -92,14 +101,44 @@ func (r *run) prune(ctx context.Context) (err error) {
 	if r.table.deletionRefusal != nil {
 		return r.table.deletionRefusal
 	}
+	return r.delete(ctx)
+}
+
+// delete deletes the stale lease rows, and the records that are expired and that the lease rows do not keep.
+func (r *run) delete(ctx context.Context) (err error) {
+	r.deleter = &deleter{dryRun: r.options.DryRun, session: r.session, table: r.table}
+	withheld, err := r.setCutoff(ctx)
+	if err != nil {
+		return err
+	}
 	if !r.options.DryRun { // A trial must not keep a real run from deleting.
 		unlock, lockErr := takeLock(ctx, r.session, r.table)
+		if errors.Is(lockErr, errAlreadyRunning) {
+			return cmp.Or(r.reportLockedOut(ctx), lockErr)
+		}
 		if lockErr != nil {
 			return lockErr
 		}
 		defer func() { err = cmp.Or(err, unlock(ctx)) }()
 	}
-	ranges, err := r.prepare(ctx)
+	if err = r.deleteStaleLeases(ctx); err != nil {
+		return err
+	}
+	switch {
+	case r.cutoff.IsZero() && withheld:
+		return errHeld
+	case r.cutoff.IsZero():
+		r.report.setResult(ResultDone, ReasonCompleted)
+		r.report.note("no record has expired")
+		return nil
+	}
+
+	r.report.Cutoff = &r.cutoff
+	var ranges *rangeDeleter
+	err = r.retry(ctx, func() (err error) {
+		ranges, err = newRangeDeleter(ctx, r.deleter, r.cutoff)
+		return err
+	})
 	if err != nil {
 		return err
 	}
@@ -109,44 +148,25 @@ func (r *run) prune(ctx context.Context) (err error) {
 	return r.conclude(ctx)
 }
 
-// setCutoff sets the time before which records are deleted: now minus the retention, or the leases'
-// safe cutoff if that is earlier.
-func (r *run) setCutoff(ctx context.Context) error {
+// setCutoff sets the time before which records are deleted: now minus the retention, or the limit of the
+// lease rows if that is earlier. It reports whether that limit withholds an expired record.
+func (r *run) setCutoff(ctx context.Context) (withheld bool, err error) {
 	now, err := readClock(ctx, r.session)
 	if err != nil {
-		return err
+		return false, err
 	}
 	r.session.earliest = now
-	safe, err := r.readLeases(ctx)
-	if err != nil {
-		return err
+	if err = r.readLeases(ctx); err != nil {
+		return false, err
 	}
-	age := r.options.Retention
-	if safe.set {
-		if safe.at.IsZero() {
-			return fmt.Errorf("%w %s", errHeld, safe.why)
-		}
-		if held := now.Sub(safe.at); held > age {
-			age = held
-			r.report.note("records from %s on are kept %s", safe.at.Format(time.RFC3339), safe.why)
-		}
+	expired := expiry(now, r.options.Retention)
+	limit := r.limit()
+	if !limit.Before.Before(expired) {
+		r.cutoff = expired
+		return false, nil
 	}
-	r.cutoff = expiry(now, age)
-	return nil
-}
-
-// prepare determines the cutoff and where deletion begins.
-func (r *run) prepare(ctx context.Context) (ranges *rangeDeleter, err error) {
-	r.deleter = &deleter{dryRun: r.options.DryRun, session: r.session, table: r.table}
-	if err = r.setCutoff(ctx); err != nil {
-		return nil, err
-	}
-	r.report.Cutoff = &r.cutoff
-	err = r.retry(ctx, func() (err error) {
-		ranges, err = newRangeDeleter(ctx, r.deleter, r.cutoff)
-		return err
-	})
-	return ranges, err
+	r.cutoff = expiry(limit.Before, 0)
+	return r.reportWithheld(ctx, limit, expired)
 }
 
 // wasInterrupted reports whether err is merely the effect of canceling ctx. Once deletion has begun,
@@ -175,7 +195,6 @@ func (r *run) complete(ctx context.Context, err error) (Report, error) {
 		return *report, nil
 	case errors.Is(err, errHeld):
 		report.setResult(ResultDone, ReasonHeld)
-		report.note("%v", err)
 		return *report, nil
 	case errors.Is(err, errAlreadyRunning):
 		report.setResult(ResultDone, ReasonAlreadyRunning)

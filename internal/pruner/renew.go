@@ -12,9 +12,7 @@ import (
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
-	"github.com/messaginginbox/operator/internal/inbox/leasetable"
 	"github.com/messaginginbox/operator/internal/postgres"
-	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
 // Renewal configures the renewal of records whose messages wait in a queue. Renewing a record sets
@@ -28,27 +26,21 @@ type Renewal struct {
 	ScanUndeclared func(ctx context.Context, read []string, visit func(queuescan.Message) error) ([]dsn.Source, error)
 	// ReadOutboxes is called after the scans, like queuescan.ReadOutboxes. Its result is only reported. It may be nil.
 	ReadOutboxes func(ctx context.Context) (outboxes []queuescan.Outbox, unmeasured []string)
-	// Policy turns complete scans into a safe cutoff.
-	Policy redelivery.RenewalPolicy
-	// Scope identifies the scanned queues and the covered transports. It must equal
-	// the published lease.Claim.Scope.
-	Scope string
+	// Rule turns scans into marks.
+	Rule lease.Rule
 	// MaxAge is the shortest declared maxAge of the scanned queues. It matters only if
-	// Policy.Declared is set.
+	// Rule.RequiredByMaxAge is set.
 	MaxAge time.Duration
-	// Recorded are the transports that write a record for every handled message. For each, a scan stores the
-	// evidence that the audit needs for the verdict not-handled. See lease.Completeness.
-	Recorded []string
 	// FailureQueues are the transports that hold only failed messages. They affect only the advice in a report.
 	FailureQueues []string
-	// Collected is the age from which Symfony is assumed to delete a record that is not renewed.
-	Collected time.Duration
 	// MaxDowntime is the age up to which an unreadable message in a work queue is ignored.
 	MaxDowntime time.Duration
 }
 
 // ScanReport describes the renewal step of a run.
 type ScanReport struct {
+	// StartedAt is the start of the scan by the database's clock. It is zero unless the scan was stored.
+	StartedAt time.Time `json:"startedAt,omitzero"`
 	// RecordsRenewed is the number of records that were renewed, or would be in a dry run.
 	RecordsRenewed int64 `json:"recordsRenewed"`
 	// Problem says why the scan is incomplete. If empty, the scan is complete.
@@ -60,25 +52,25 @@ type ScanReport struct {
 	FirstUnreadable string `json:"firstUnreadable,omitempty"`
 	// MissedDeadline is the deadline by which the scan should have completed, if it was late.
 	MissedDeadline time.Time `json:"missedDeadline,omitzero"`
-	// QueuesChanged reports that the previous scan read other tables or streams, so this scan restarted the hold.
-	QueuesChanged bool `json:"queuesChanged,omitempty"`
+	// PausedSince is the previous scan, if the pause met the deadline but exceeded lease.LongPause.
+	PausedSince time.Time `json:"pausedSince,omitzero"`
 	// Queues are the scanned queues, oldest message first.
 	Queues []queuescan.Queue `json:"queues,omitempty"`
 	// Outboxes are the outboxes that could be read, most overdue first.
 	Outboxes []queuescan.Outbox `json:"outboxes,omitempty"`
 }
 
-// scanOutcome says what a scan means for the lease.
+// scanOutcome says what a scan means for the lease row.
 type scanOutcome int
 
 const (
 	// scanFailed means that a queue failed, or a record that needed renewal was not renewed. The scan is
-	// not stored, so the previous safe cutoff and deadline stay in force.
+	// not stored, and the run deletes nothing.
 	scanFailed scanOutcome = iota
 	// scanPartlyUnreadable means that the record of every readable message was renewed, but some
-	// messages or sources were unreadable. The scan is stored: it meets the deadline, but holds the safe cutoff.
+	// messages or sources were unreadable. The scan is stored: it meets the deadline, but clears the marks.
 	scanPartlyUnreadable
-	// scanComplete means that no needed record was missed. The scan is stored, and can advance the safe cutoff.
+	// scanComplete means that no needed record was missed. The scan is stored, and can be a mark.
 	scanComplete
 )
 
@@ -101,11 +93,7 @@ type renewer struct {
 	unreadableMessages unreadableMessages
 	unreadableSources  queuescan.UnreadError // missing streams, and other tables that cannot be read
 
-	// These affect only the safe cutoff; see redelivery.Scan.
-	exceedsMaxAge        bool          // a message is older than Renewal.MaxAge
-	ignored              bool          // a work queue has a young message without a readable id
-	ignoredAge           time.Duration // the age of the oldest such message
-	foundUndeclaredTable bool          // the schema has a queue table that no transport declares
+	tolerated bool // maxDowntime or maxAge covers an unreadable message
 }
 
 // unreadableMessages counts the messages without a readable id that neither maxAge nor maxDowntime covers.
@@ -123,9 +111,9 @@ func (u *unreadableMessages) add(m queuescan.Message, advice string) {
 	u.count++
 }
 
-// renew scans the queues, renews the records of their messages, and stores the scan in the lease unless
-// it failed. A failed scan is reported, but is not an error, because the run may still delete up to the
-// previous safe cutoff. Only trouble with the inbox table, or a canceled ctx, ends the run.
+// renew scans the queues, renews the records of their messages, and stores the scan in the lease row unless
+// it failed. A failed scan is reported, but is not an error, and the run deletes nothing.
+// Only trouble with the inbox table, or a canceled ctx, ends the run.
 func (r *run) renew(ctx context.Context) error {
 	// Extend the time limit by the duration of the scan. A scan cannot resume in the next run, so
 	// MaxDuration must not cut it short.
@@ -151,7 +139,7 @@ func (r *run) renew(ctx context.Context) error {
 		return nil
 	}
 	if outcome != scanFailed {
-		if err = n.store(ctx, outcome); err != nil {
+		if err = n.store(ctx); err != nil {
 			return err
 		}
 	}
@@ -162,13 +150,13 @@ func (r *run) renew(ctx context.Context) error {
 func (r *run) newRenewer(ctx context.Context) (*renewer, error) {
 	now, err := readClock(ctx, r.session)
 	if skew, ok := errors.AsType[*refusal](err); ok {
-		// A clock that is ahead only keeps renewed records longer, but must not advance the safe cutoff.
+		// A clock that is ahead only keeps renewed records longer, but must not set a mark.
 		r.table.scanProblem = skew.message
 	} else if err != nil {
 		return nil, err
 	}
 	start := now.Truncate(time.Second)
-	batcher := &renewalBatcher{run: r, start: start, staleBefore: start.Add(-r.options.Renewal.Policy.Threshold)}
+	batcher := &renewalBatcher{run: r, start: start, staleBefore: start.Add(-r.options.Renewal.Rule.Threshold)}
 	return &renewer{run: r, start: start, batcher: batcher}, nil
 }
 
@@ -212,8 +200,6 @@ func (n *renewer) scanUndeclared(ctx, reading context.Context) {
 	tables, err := n.options.Renewal.ScanUndeclared(reading, declared, func(m queuescan.Message) error {
 		return n.visit(ctx, m, undeclaredTable)
 	})
-	// A table that cannot be read counts too, and so does an empty one, which a message may just have left.
-	n.foundUndeclaredTable = len(tables) > 0 || err != nil
 	n.addResult(tables, err)
 }
 
@@ -240,9 +226,6 @@ const (
 // visit counts a message and queues its record for renewal.
 func (n *renewer) visit(ctx context.Context, m queuescan.Message, from origin) error {
 	n.queues.Add(m)
-	if n.isOlderThanMaxAge(m) {
-		n.exceedsMaxAge = true
-	}
 	if m.Unreadable {
 		n.visitUnreadable(m, from)
 	}
@@ -260,11 +243,10 @@ func (n *renewer) visitUnreadable(m queuescan.Message, from origin) {
 	renewal := n.options.Renewal
 	age := n.start.Sub(m.Created)
 	withinDowntime := age.Abs() < renewal.MaxDowntime // false if Created is unknown
-	coveredByMaxAge := renewal.Policy.Declared != 0 && !n.isOlderThanMaxAge(m)
+	coveredByMaxAge := renewal.Rule.RequiredByMaxAge != 0 && !n.isOlderThanMaxAge(m)
 	switch {
 	case m.InWorkQueue && withinDowntime:
-		n.ignored = true
-		n.ignoredAge = max(n.ignoredAge, age)
+		n.tolerated = true
 	case m.InWorkQueue:
 		n.unreadableMessages.add(m, "That row is older than maxDowntime: unless it is delayed, check the workers of its queue")
 	case from == undeclaredTable:
@@ -272,6 +254,8 @@ func (n *renewer) visitUnreadable(m queuescan.Message, from origin) {
 			queuescan.ExclusionAdvice(m.Source.String()))
 	case !coveredByMaxAge:
 		n.unreadableMessages.add(m, renewal.unreadableAdvice(m.Transport))
+	default:
+		n.tolerated = true
 	}
 }
 
@@ -299,7 +283,7 @@ func (n *renewer) outcome() (outcome scanOutcome, problem string) {
 		return scanFailed, fmt.Sprintf("the UPDATE of %s failed: %s", n.table.name, postgres.Classify(n.updateErr).Message)
 	case n.scanErr != nil:
 		return scanFailed, n.scanErr.Error()
-	case n.table.scanProblem != "": // The lease cannot be written, or the database's clock is ahead.
+	case n.table.scanProblem != "": // The lease row cannot be written, or the database's clock is ahead.
 		return scanFailed, n.table.scanProblem
 	case n.batcher.leftStale > 0:
 		return scanFailed, fmt.Sprintf("%s of %s may be locked, or a trigger discards the UPDATE. "+
@@ -329,69 +313,28 @@ func (n *renewer) scanReport(outcome scanOutcome, problem string) *ScanReport {
 	return report
 }
 
-// store writes the scan to the lease and completes its report. If a trigger discards the write, the scan
+// store writes the scan to the lease row, and completes its report. If the row cannot be written, the scan
 // has failed after all.
-func (n *renewer) store(ctx context.Context, outcome scanOutcome) error {
-	queuesChanged := n.queuesChanged(ctx)
-	missedDeadline, err := n.advanceLease(ctx, outcome)
-	if err == nil && queuesChanged {
-		n.report.Scan.QueuesChanged = true
-		n.report.note("the scanned queues have changed, which restarts the hold")
-		n.report.note("if nightly copies of a queue table cause this, create them in another PostgreSQL schema, under another name")
+func (n *renewer) store(ctx context.Context) error {
+	scan := lease.Scan{
+		Start:         n.start,
+		UnreadSources: n.unreadableSources.Sources,
+		Unreadable:    n.unreadableMessages.count > 0,
+		Tolerated:     n.tolerated,
 	}
-	if errors.Is(err, leasetable.ErrSwallowed) {
-		n.report.Scan = n.scanReport(scanFailed, err.Error())
-		err = nil
+	for _, source := range n.sources {
+		scan.Sources = append(scan.Sources, source.String())
 	}
-	n.report.Scan.MissedDeadline = missedDeadline
+	err := n.recordScan(ctx, scan)
+	if err == nil {
+		n.report.Scan.StartedAt = n.start.UTC()
+	} else {
+		n.report.Scan = n.scanReport(scanFailed, "the lease row cannot be written: "+postgres.Classify(err).Message)
+	}
+	n.report.Scan.MissedDeadline = n.recorded.MissedDeadline
+	n.report.Scan.PausedSince = n.recorded.PausedSince
 	if err != nil {
-		return fmt.Errorf("store the safe cutoff in %s: %w", n.table.name, err)
+		return fmt.Errorf("write the lease row: %w", err)
 	}
 	return nil
-}
-
-// queuesChanged reports whether the lease's last scan read other sources. The result only affects the
-// report, so a failed query must not keep the scan from being stored.
-func (n *renewer) queuesChanged(ctx context.Context) bool {
-	request, done := n.session.requestContext(ctx, n.session.timeFor(preflightStatements))
-	defer done()
-	leases, err := n.table.leases.Read(request, n.conn)
-	return err == nil && leases.SourcesChanged(n.options.Lease, n.sources)
-}
-
-// advanceLease applies the scan to the lease's scan state. If the scan was late, it returns the missed
-// deadline, even along with an error.
-func (n *renewer) advanceLease(ctx context.Context, outcome scanOutcome) (missedDeadline time.Time, err error) {
-	if err = n.session.checkUnchanged(ctx, n.table); err != nil {
-		return time.Time{}, err
-	}
-	renewal := n.options.Renewal
-	advance := func(state redelivery.ScanState, now time.Time) redelivery.ScanState {
-		policy := renewal.Policy
-		next := policy.Advance(state, redelivery.Scan{
-			Start:           n.start,
-			End:             now,
-			Unreadable:      outcome == scanPartlyUnreadable,
-			ExceedsMaxAge:   n.exceedsMaxAge,
-			Ignored:         n.ignored,
-			IgnoredAge:      n.ignoredAge,
-			UndeclaredTable: n.foundUndeclaredTable,
-		})
-		if next.LastLate.After(state.LastLate) {
-			missedDeadline = policy.Deadline(state, policy.ApplicationPeriod).Truncate(time.Second)
-		}
-		return next
-	}
-	complete := lease.Completeness{
-		Transports: renewal.Recorded, Policy: renewal.Policy, Collected: renewal.Collected, Pruned: n.options.Retention,
-	}
-	// Reset the write counter, which does not observe the following lease update. The pacer would
-	// otherwise attribute that write to another session, and slow the deletion down.
-	n.session.writes = writeCounter{}
-	err = n.retry(ctx, func() error {
-		request, done := n.session.requestContext(ctx, n.session.timeFor(preflightStatements))
-		defer done()
-		return n.table.leases.AdvanceScan(request, n.conn, n.options.Lease, renewal.Scope, n.sources, advance, complete)
-	})
-	return missedDeadline, err
 }

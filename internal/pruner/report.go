@@ -24,7 +24,7 @@ const (
 // the packages postgres and dbschema.
 const (
 	ReasonCompleted       = "Completed"
-	ReasonHeld            = "Held"                         // a safe cutoff permits no deletion yet
+	ReasonHeld            = "Held"                         // expired records wait for marks
 	ReasonTimeLimit       = "TimeLimit"                    // MaxDuration has passed
 	ReasonInterrupted     = "Interrupted"                  // the caller asked the run to stop
 	ReasonRecordsLocked   = "RecordsLocked"                // other sessions held locks on expired records
@@ -37,8 +37,6 @@ const (
 	ReasonClockMovedBack  = "ClockMovedBack"               // the database's clock was set back
 	ReasonClockSkew       = "ClockSkew"                    // the database's clock is far ahead of the pod's
 	ReasonTooShort        = "TooShort"                     // the retention does not cover the required window
-	ReasonLeaseUnbounded  = "LeaseUnbounded"               // another resource's lease is unbounded
-	ReasonLeaseUnreadable = "LeaseUnreadable"              // a lease row cannot be parsed
 	ReasonRetentionZero   = "RetentionZero"                // the retention is zero or negative
 	ReasonInvalidOptions  = "InvalidOptions"               // another option is out of its range
 )
@@ -54,6 +52,11 @@ type Report struct {
 	Reason string `json:"reason"`
 	// Message is the human-readable description of the result.
 	Message string `json:"message"`
+	// HoldUntil is set if expired records wait for marks. It is the earliest time at which a run deletes more.
+	HoldUntil time.Time `json:"holdUntil,omitzero"`
+	// LastingHold reports that the run left a record that expired over a week ago, and not merely because it
+	// awaits its next mark. The message gives the cause.
+	LastingHold bool `json:"lastingHold,omitempty"`
 	// DryRun reports that the run changed nothing.
 	DryRun bool `json:"dryRun"`
 	// Scan describes the renewal. It is nil if the run scanned no queue.

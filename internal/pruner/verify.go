@@ -25,7 +25,7 @@ const deleteTriggersSQL = `SELECT coalesce(array_agg(name), '{}') FROM (
 		AND tgtype & 11 = 11 AND NOT tgisinternal AND tgenabled IN ('O', 'A')
 	ORDER BY name LIMIT 5) AS found`
 
-// conclude verifies a completed deletion, removes expired leases and adds the summary to the report.
+// conclude verifies a completed deletion and adds the summary to the report.
 func (r *run) conclude(ctx context.Context) error {
 	if r.report.Result == ResultDone {
 		// Check that the table was not altered or replaced during the run. Each DELETE checks this too,
@@ -36,11 +36,6 @@ func (r *run) conclude(ctx context.Context) error {
 	}
 	if r.deletedAll() {
 		if err := r.checkLeftovers(ctx); err != nil {
-			return err
-		}
-	}
-	if r.deletedAll() {
-		if err := r.deleteExpiredLeases(ctx); err != nil {
 			return err
 		}
 	}

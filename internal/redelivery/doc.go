@@ -39,30 +39,8 @@
 // # Renewal
 //
 // Pruning runs scan the failure transports and outboxes, and renew the record of each waiting
-// message by updating its timestamp. RequireWithRenewal therefore measures a window from the last
-// renewal. With I the scan interval and G the age at which a record is renewed:
-//
-//	W' = W, with I instead of F + D for each scanned failure transport
-//	   + the longest route through a scanned failure transport    one unseen redispatch
-//	   + G + 2 * I
-//
-// A redispatch is unseen if the message enters and leaves the failure transport between two scans.
-// If all queues are in one table, a scan reads them in one snapshot. Then no redispatch is unseen,
-// and a window that already contains I adds only G + I.
-//
-// RenewalPolicy turns complete scans into a safe cutoff for pruning, and into the deadline for the
-// next scan. With M as the longest W' plus the margin:
-//
-//	hold        = M - G - 2 * I, or with one snapshot 2 * H plus the margin
-//	left        = start of the last scan - hold - longest gap that ended within the hold
-//	needed      = start of the last scan that ended before left - G
-//	safe cutoff = needed, but at least M - I before the last scan
-//	deadline    = needed + the application's retention
-//
-// A message that can still be redelivered left its queue no earlier than left, so the scan before that
-// renewed its record. The gap in left is a stay in a queue that no scan saw; with one snapshot it is 0.
-// If the retention covers the window by declared maxAge, the safe cutoff trails by that window at least.
-// The deadline is earlier if the regular scans after an outage would otherwise miss theirs.
+// message. RequireWithRenewal therefore omits F + D for a scanned failure transport, and adds twice the
+// age at which a record is renewed. Package lease turns the scans into a safe cutoff.
 //
 // Package simulation checks all of this independently.
 package redelivery

@@ -19,13 +19,6 @@ type Requirement struct {
 	Deciding string
 	// Undeclared lists the fields that must be declared to bound the requirement.
 	Undeclared []string
-	// Scans is the argument of RequireWithRenewal, or zero.
-	Scans Scans
-
-	// inMemory is the longest time that a worker holds a message.
-	inMemory time.Duration
-	// requiredWithoutSnapshot is what Required would be without Scans.OneSnapshot. It is set only with it.
-	requiredWithoutSnapshot time.Duration
 }
 
 // Require computes the window of each transport, and the retention that they require together.

@@ -155,8 +155,8 @@ type Transport struct {
 	// Scanned reports that scans renew the records of messages waiting in this transport. Only
 	// RequireWithRenewal honors it.
 	Scanned bool
-	// scanInterval is Scans.Interval for a scanned failure transport, and otherwise 0.
-	scanInterval time.Duration
+	// renewed is true for a scanned failure transport.
+	renewed bool
 
 	// LostAcks is the number of consecutive acknowledgements that may be lost (k in the package
 	// documentation). Values below 1 are treated as 1. An outbox or failure transport uses the larger

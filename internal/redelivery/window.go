@@ -18,10 +18,7 @@ const (
 	TermRetries        = "retry delays"                           // D
 	TermDeclaredWindow = "declared window"                        // replaces the three terms above
 
-	// Terms of renewal.
-	TermScanInterval = "scan interval" // replaces F and D in a scanned failure transport
-	TermRedispatch   = "redispatch between two scans"
-	TermRenewal      = "renewal threshold and next scan"
+	TermRenewal = "renewal"
 )
 
 // hopRole is the function of a transport on a route.
@@ -138,8 +135,7 @@ func (w *Window) addHop(t, hop Transport, role hopRole) {
 	}
 	waits := role == failureHop // In a failure transport, a message waits for a manual retry.
 	retries := retryDelays(hop)
-	if hop.scanInterval > 0 { // Scans also see a message that waits for a delayed retry.
-		w.add(hop, Term{Name: TermScanInterval, Transport: name}, known(byDefault(hop.scanInterval)))
+	if hop.renewed { // Scans also see a message that waits for a delayed retry.
 		waits = false
 		retries = noDelay(hop)
 	}

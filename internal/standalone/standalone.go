@@ -23,10 +23,6 @@ import (
 	"github.com/messaginginbox/operator/internal/run/runner"
 )
 
-// FileAnnotation may hold the name of a manifest's file, so that messages can give complete commands.
-// The caller sets it in memory only. Kustomize uses the same annotation for this purpose.
-const FileAnnotation = "internal.config.kubernetes.io/path"
-
 // inspectionLimits apply to the queries that precede a scan.
 var inspectionLimits = postgres.Limits{ResponseTimeout: postgres.QueryTimeout}
 
@@ -38,8 +34,6 @@ type Result struct {
 	Scan *v1alpha1.ScanResult
 	// Unread lists the queries that failed. If there are any, Ready is not True.
 	Unread []string
-	// LastScans has the time of each lease's last scan; see lease.Set.LastScans.
-	LastScans map[string]time.Time
 }
 
 // Ready reports whether the Ready condition is True.
@@ -63,9 +57,6 @@ func Manifests(ctx context.Context, inboxes []*v1alpha1.MessagingInbox, env runc
 		}
 		decision = evaluate(o)
 		result := Result{Decision: decision, Scan: o.Facts.Scan}
-		if leases := o.Facts.Leases.Current; leases != nil {
-			result.LastScans = leases.LastScans()
-		}
 		for _, failure := range o.Facts.Unread() {
 			result.Unread = append(result.Unread, failure.Message)
 		}
@@ -89,12 +80,8 @@ func gather(ctx context.Context, manifest *v1alpha1.MessagingInbox, env runconfi
 		ObjectMeta: metav1.ObjectMeta{Namespace: manifest.Namespace, Name: manifest.Name}, Spec: manifest.Spec,
 	})
 	o.Facts.Standalone = true
-	o.Facts.ManifestFile = manifest.Annotations[FileAnnotation]
 	o.Facts.Cluster = &policy.ClusterFacts{}
 	o.ReadOnly = readOnly
-	if retention := manifest.Status.Retention; retention != nil {
-		o.Facts.Leases.ID = retention.Lease
-	}
 	if env == nil {
 		return o
 	}
@@ -112,14 +99,9 @@ func gather(ctx context.Context, manifest *v1alpha1.MessagingInbox, env runconfi
 		return o
 	}
 	o.InspectTable(ctx)
-	if o.Facts.Database.Schema.Renewable { // Otherwise SchemaReady already says what is wrong.
-		o.ReadLeases(ctx)
-	}
 	preliminary := evaluate(o)
 	o.InspectRecords(ctx, preliminary)
-	if o.Facts.Leases.ReadFailure == nil { // Without the leases, the sample would not be evaluated.
-		o.SampleTransports(ctx, preliminary)
-	}
+	o.SampleTransports(ctx, preliminary)
 	o.FindLocks(ctx)
 	return o
 }

@@ -1264,9 +1264,20 @@ spec:
                       duration:
                         description: duration of the run.
                         type: string
+                      holdUntil:
+                        description: |-
+                          holdUntil is set if expired records wait for further scans, because a message that no scan has seen
+                          may need them. It is the earliest time at which a run deletes more.
+                        format: date-time
+                        type: string
                       job:
                         description: job is the name of the run's Job.
                         type: string
+                      lastingHold:
+                        description: |-
+                          lastingHold is true if the run left a record that expired over seven days ago, for a cause that
+                          regular runs may not end. The message names the cause.
+                        type: boolean
                       message:
                         description: message describes the result.
                         type: string
@@ -1296,6 +1307,11 @@ spec:
                             description: firstUnreadable names the first such table
                               or stream, or else the row and the queue of the first
                               such message.
+                            type: string
+                          missedDeadline:
+                            description: missedDeadline is the deadline of the scan,
+                              if the run found that it had passed.
+                            format: date-time
                             type: string
                           outboxes:
                             description: outboxes are the outboxes that the run could
@@ -1367,6 +1383,11 @@ spec:
                               the run renewed.
                             format: int64
                             type: integer
+                          startedAt:
+                            description: startedAt is the start of the scan by the
+                              database's clock. It is unset if the scan failed.
+                            format: date-time
+                            type: string
                           unreadable:
                             description: unreadable is the number of unreadable messages,
                               undeclared tables and missing streams, if they are the
@@ -1406,12 +1427,6 @@ spec:
                     description: |-
                       deadline is the time by which the next scan must complete. After it, Symfony's garbage
                       collection can delete a needed record. It is unset if applicationPeriod is Never.
-                    format: date-time
-                    type: string
-                  holdUntil:
-                    description: |-
-                      holdUntil is set while expired records are kept after the first scan or an unreadable message.
-                      It is the earliest time at which a run deletes them.
                     format: date-time
                     type: string
                   lastLateScan:
@@ -1459,36 +1474,6 @@ spec:
                     description: applicationPeriod is the age at which Symfony deletes
                       records, or Never. It must be at least required.
                     type: string
-                  lease:
-                    description: lease is the id of this resource's retention lease
-                      in the inbox table.
-                    type: string
-                  otherLeases:
-                    description: otherLeases are the leases of other resources in
-                      the table, longest retention first.
-                    items:
-                      description: Lease is the retention lease of a resource, which
-                        may be in another cluster.
-                      properties:
-                        expires:
-                          description: expires is when the lease ends unless it is
-                            refreshed.
-                          format: date-time
-                          type: string
-                        id:
-                          description: id is the status.retention.lease of that resource.
-                          type: string
-                        retention:
-                          description: retention is the required retention. If unset,
-                            it is unbounded.
-                          type: string
-                      required:
-                      - expires
-                      - id
-                      type: object
-                    maxItems: 5
-                    type: array
-                    x-kubernetes-list-type: atomic
                   pruneAfter:
                     description: |-
                       pruneAfter is the age at which the operator deletes records: the longest of period, the required
@@ -1634,11 +1619,6 @@ spec:
                       description: |-
                         critical is true if a message can be handled twice without anybody retrying it manually, or if
                         the application is deleting records that are still needed.
-                      type: boolean
-                    holdsDeletion:
-                      description: |-
-                        holdsDeletion is true if runs only renew records while the warning lasts. The safe cutoff can
-                        keep records without it, as for unreadable messages.
                       type: boolean
                     id:
                       description: |-

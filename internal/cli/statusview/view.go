@@ -56,10 +56,10 @@ func (v *view) aligned() string {
 // the owner of a lease that another resource reports.
 func List(inboxes []v1alpha1.MessagingInbox, options Options) string {
 	v := &view{Options: options}
-	v.row("NAMESPACE", "NAME", "LEASE", "STATUS")
+	v.row("NAMESPACE", "NAME", "STATUS")
 	for i := range inboxes {
 		inbox := &inboxes[i]
-		v.coloredRow(inbox.Namespace, inbox.Name, display.OneLine(leaseID(inbox)), v.readiness(inbox, listedConcerns(inbox)))
+		v.coloredRow(inbox.Namespace, inbox.Name, v.readiness(inbox, listedConcerns(inbox)))
 	}
 	return v.aligned()
 }
@@ -72,14 +72,6 @@ func listedConcerns(inbox *v1alpha1.MessagingInbox) []metav1.Condition {
 		return concerns
 	}
 	return slices.DeleteFunc(concerns, func(c metav1.Condition) bool { return c.Type == v1alpha1.ConditionCoverageComplete })
-}
-
-func leaseID(inbox *v1alpha1.MessagingInbox) string {
-	retention := inbox.Status.Retention
-	if retention == nil || retention.Lease == "" {
-		return "-"
-	}
-	return retention.Lease
 }
 
 // Show returns the status of one resource.
@@ -100,7 +92,7 @@ func Show(inbox *v1alpha1.MessagingInbox, options Options) string {
 			last = fmt.Sprintf("%s (%s)", runOutcome(p.LastRun), v.when(&p.LastRun.CompletedAt))
 		}
 		v.row("Pruning:", last+v.clause("next run", p.NextRun))
-		v.runMessage(inbox, p.LastRun)
+		v.runMessage(p.LastRun)
 	}
 	if len(status.Conditions) > 0 {
 		v.transports(status.Transports)
@@ -110,18 +102,13 @@ func Show(inbox *v1alpha1.MessagingInbox, options Options) string {
 }
 
 // runMessage writes the message of the last run while deletion is delayed, because only the run knows the cause.
-func (v *view) runMessage(inbox *v1alpha1.MessagingInbox, run *v1alpha1.PruningRun) {
+func (v *view) runMessage(run *v1alpha1.PruningRun) {
 	if run == nil || run.Message == "" {
 		return
 	}
-	behind := !policy.Load(inbox).State.BehindSince.IsZero()
-	if v.Wide || behind || v.onHold(inbox.Status.Renewal) {
+	if v.Wide || run.LastingHold || run.HoldUntil != nil {
 		v.row("Last run:", run.Message)
 	}
-}
-
-func (v *view) onHold(renewal *v1alpha1.RenewalStatus) bool {
-	return renewal != nil && renewal.HoldUntil != nil && renewal.HoldUntil.After(v.Now)
 }
 
 func (v *view) readiness(inbox *v1alpha1.MessagingInbox, concerns []metav1.Condition) string {
@@ -165,9 +152,6 @@ func (v *view) retention(status *v1alpha1.RetentionStatus) {
 		return
 	}
 	v.row("Retention:", Ages(status))
-	for _, other := range status.OtherLeases {
-		v.row("Other lease:", other.ID+", required "+length(other.Retention)+v.clause("expires", &other.Expires))
-	}
 }
 
 // longPeriod says that some records never reach the period. RetentionSafe says so too, but it is True, so
@@ -187,9 +171,6 @@ func (v *view) renewal(status *v1alpha1.MessagingInboxStatus) {
 	text := "no complete scan yet"
 	if r.LastScan != nil {
 		text = "last scan " + v.when(r.LastScan)
-	}
-	if v.onHold(r) {
-		text += v.clause("deletion hold ends", r.HoldUntil)
 	}
 	v.row("Renewal:", text+v.clause("deadline", r.Deadline))
 	if p := status.Pruning; p != nil && p.LastRun != nil && p.LastRun.Scan != nil {
@@ -241,9 +222,6 @@ func Warning(w *v1alpha1.Warning, now time.Time, palette Palette) string {
 	if w.Critical {
 		traits = "critical"
 		paint = palette.Bad
-	}
-	if w.HoldsDeletion {
-		traits += ", holds deletion"
 	}
 	if w.Until != nil {
 		traits += fmt.Sprintf(", ends %s at %s", (&view{Options: Options{Now: now}}).when(w.Until), w.Until.UTC().Format(time.RFC3339))

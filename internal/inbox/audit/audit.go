@@ -147,16 +147,15 @@ type auditor struct {
 	started    time.Time // the local clock, no later than report.Time was read
 	schema     string
 	names      *strings.Replacer // fills in the placeholders of a statement
-	leaseTable leasetable.Table
 	transports []string
 	report     Report
-	leases     lease.Set
-	lastScans  map[dsn.Source]time.Time // caches leases.LastScan
+	lease      lease.Row // the last scan
 
 	tableMissing bool
 	unprotected  int64 // failed messages, if tableMissing
 
 	sources          []dsn.Source
+	notRenewed       []string // tables that runs do not scan
 	queues, unlisted queuescan.Summary
 	failed           int64 // messages with a failure stamp
 	pending          []queuescan.Message
@@ -172,7 +171,7 @@ func Run(ctx context.Context, config *postgres.Config, options Options) (Report,
 		return Report{}, err
 	}
 	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }() // Nothing was written.
-	if options.List != nil {                                      // On a standby, a record that has not arrived yet would give NotHandled.
+	if options.List != nil {                                      // On a standby, a record that has not arrived yet would give NoRecord.
 		facts, readErr := postgres.ReadFacts(ctx, conn)
 		if readErr == nil && facts.InRecovery {
 			readErr = facts.Check()
@@ -262,13 +261,11 @@ func (a *auditor) readTable(ctx context.Context, contract dbschema.Contract) (er
 		Time: counters.Clock, Table: contract.Schema + "." + contract.Table,
 		Bytes: counters.Bytes, EstimatedRecords: count,
 	}
-	a.leaseTable = leasetable.New(contract, observed)
-	leases, err := a.leaseTable.Read(ctx, a.conn)
+	leases, err := leasetable.New(contract, observed).Read(ctx, a.conn)
 	if err != nil {
 		return err
 	}
-	a.leases = leases
-	a.lastScans = map[dsn.Source]time.Time{}
+	a.lease = lease.Row{Written: leases.LastScan()}
 	return a.readTransports(ctx, contract, observed, reserved)
 }
 
@@ -337,23 +334,15 @@ func (a *auditor) flush(ctx context.Context) error {
 		a.pendingIDs = a.pendingIDs[:0]
 	}()
 	var found records
-	var oldest []Transport
-	anyFailed := slices.ContainsFunc(a.pending, func(m queuescan.Message) bool { return m.FailedIn != "" })
 	err := limits.Read(ctx, a.conn, func(tx pgx.Tx) (err error) {
-		if found, err = a.readRecords(ctx, tx); err == nil && anyFailed { // Only their verdicts depend on oldest.
-			oldest, err = a.readOldest(ctx, tx, a.now().Add(-certainRetention(a.options.Retention)))
-		}
+		found, err = a.readRecords(ctx, tx)
 		return err
 	})
 	if err != nil {
 		return fmt.Errorf("read %s: %s", a.report.Table, postgres.Classify(err).Message)
 	}
-	leases, err := a.leaseTable.Read(ctx, a.conn)
-	if err != nil {
-		return errors.New(postgres.Classify(err).Message)
-	}
 	if a.options.List != nil {
-		return a.list(found, oldest, leases)
+		return a.list(found)
 	}
 	for _, m := range a.pending {
 		var first time.Time
@@ -362,7 +351,7 @@ func (a *auditor) flush(ctx context.Context) error {
 				first = earliest(first, handled)
 			}
 		}
-		if !first.IsZero() || a.finding(m, found, oldest, leases).Verdict != NotHandled {
+		if !first.IsZero() || !a.isScanned(m) || !idTime(m.ID).After(a.horizon(m)) {
 			a.count(m, first)
 		}
 	}
@@ -407,21 +396,37 @@ func (a *auditor) count(m queuescan.Message, handled time.Time) {
 		if !since.IsZero() && r.predatesRecords(since, certainRetention(a.options.Retention)) {
 			r.OlderThanRecords++
 		}
-	case a.isRenewed(m.Source) && r.Time.Sub(handled) < a.options.Retention:
+	case a.isRenewed(handled):
 		r.Renewed++
-		r.LastRenewal = earliest(r.LastRenewal, a.lastScans[m.Source])
+		r.LastRenewal = a.lease.Written
 	case r.Time.Sub(handled) > ackDelay || r.Time.Sub(m.Created) > backlogAge:
 		r.WithRecord++
 		r.EstimatedFirstDeletion = earliest(r.EstimatedFirstDeletion, handled.Add(a.options.Retention))
 	}
 }
 
-// isRenewed reports whether a lease shows a recent scan of a table or stream.
-func (a *auditor) isRenewed(source dsn.Source) bool {
-	if _, cached := a.lastScans[source]; !cached {
-		a.lastScans[source] = a.leases.LastScan(source)
+// scansAreRecent reports whether runs still scan.
+func (a *auditor) scansAreRecent() bool {
+	return a.report.Time.Sub(a.lease.Written) < min(recentScan, a.options.Retention/2)
+}
+
+// isRenewed reports whether runs have kept a record of this time young.
+func (a *auditor) isRenewed(handled time.Time) bool {
+	return a.scansAreRecent() && a.lease.Written.Sub(handled) < 24*time.Hour
+}
+
+// isScanned reports whether runs still scan the queue of a message.
+func (a *auditor) isScanned(m queuescan.Message) bool {
+	return a.scansAreRecent() && !slices.Contains(a.notRenewed, m.Source.String())
+}
+
+// horizon returns the time after which a waiting message must have been sent, if its record cannot have expired.
+func (a *auditor) horizon(m queuescan.Message) time.Time {
+	renewedSince := a.now()
+	if a.isScanned(m) {
+		renewedSince = a.lease.Since
 	}
-	return a.report.Time.Sub(a.lastScans[source]) < min(recentScan, a.options.Retention/2)
+	return renewedSince.Add(-certainRetention(a.options.Retention))
 }
 
 // predatesRecords reports whether a message available since this time predates the remaining records,

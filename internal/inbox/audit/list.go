@@ -8,7 +8,6 @@ import (
 
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/display"
-	"github.com/messaginginbox/operator/internal/inbox/lease"
 )
 
 // failureName matches the usual names of failure queues and their tables.
@@ -41,14 +40,14 @@ func (a *auditor) isFailed(m queuescan.Message) bool {
 }
 
 // list reports the pending messages that have failed. oldest and leases must have been read after
-// found, so that a deletion between the queries cannot lead to the verdict NotHandled.
-func (a *auditor) list(found records, oldest []Transport, leases lease.Set) error {
+// found, so that a deletion between the queries cannot lead to the verdict NoRecord.
+func (a *auditor) list(found records) error {
 	now := a.now()
 	for _, m := range a.pending {
 		entry := Entry{
 			Row: display.Printable(m.Row), Source: display.Printable(m.Source.String()), Queue: display.Printable(m.Queue),
 			Class: display.Printable(m.Class), MessageID: display.Printable(m.ID), FailedIn: display.Printable(m.FailedIn),
-			Finding: a.finding(m, found, oldest, leases),
+			Finding: a.finding(m, found),
 		}
 		if year := m.Created.Year(); year > 1 && year < 9999 { // JSON cannot encode every year.
 			entry.Queued = m.Created.UTC()
@@ -61,17 +60,11 @@ func (a *auditor) list(found records, oldest []Transport, leases lease.Set) erro
 }
 
 // finding gathers the evidence for a message and evaluates it.
-func (a *auditor) finding(m queuescan.Message, found records, oldest []Transport, leases lease.Set) Finding {
+func (a *auditor) finding(m queuescan.Message, found records) Finding {
 	e := evidence{
-		now: a.now(), retention: a.options.Retention, record: found[m.ID][m.FailedIn],
+		retention: a.options.Retention, record: found[m.ID][m.FailedIn], horizon: a.horizon(m),
 		disabled: slices.Contains(a.options.WithoutInbox, m.FailedIn),
 		batched:  slices.Contains(a.options.Batched, m.FailedIn),
-
-		completeSince: leases.CompleteSince(m.FailedIn), renewed: leases.VouchesFor(m.FailedIn, m.Source),
-		lastScan: leases.LastScan(m.Source),
-	}
-	if i := slices.IndexFunc(oldest, func(t Transport) bool { return t.Name == m.FailedIn }); i >= 0 {
-		e.oldest = oldest[i].OldestRecord
 	}
 	return evaluate(m, e)
 }

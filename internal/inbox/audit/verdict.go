@@ -7,12 +7,8 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
-	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
-
-// clockSkew is the tolerated difference between the clocks of senders, workers and the database.
-const clockSkew = 5 * time.Minute
 
 // Verdict says whether a failed message was handled in the transport in which it last failed.
 type Verdict string
@@ -21,9 +17,9 @@ type Verdict string
 const (
 	// Handled means that the message has a record, so it must not be retried.
 	Handled Verdict = "handled"
-	// NotHandled means that the message has no record, although a record would still exist.
-	NotHandled Verdict = "not-handled"
-	// Unknown means that there is no evidence for either Handled or NotHandled.
+	// NoRecord means that a retry runs the handlers. The message was handled before only if its record was lost.
+	NoRecord Verdict = "no-record"
+	// Unknown means that there is no evidence for either Handled or NoRecord.
 	Unknown Verdict = "unknown"
 	// NoID means that the message has no id, so it cannot have a record.
 	NoID Verdict = "no-id"
@@ -32,7 +28,7 @@ const (
 )
 
 // Verdicts lists all verdicts.
-var Verdicts = []Verdict{Handled, NotHandled, Unknown, NoID, Unreadable}
+var Verdicts = []Verdict{Handled, NoRecord, Unknown, NoID, Unreadable}
 
 // Finding is a verdict with its details.
 type Finding struct {
@@ -46,31 +42,21 @@ type Finding struct {
 
 // evidence describes the inbox of the transport in which a message last failed.
 type evidence struct {
-	now       time.Time
 	retention time.Duration
 	// disabled is true if the transport is declared to have no inbox.
 	disabled bool
 	// batched is true if the transport is declared to have batch handlers.
 	batched bool
-	// record is the time of the message's record, and oldest that of the transport's oldest record within
-	// certainRetention. An older record does not show that the inbox is still on.
-	// Each is zero if there is no such record.
-	record, oldest time.Time
-	// completeSince is the time from which no needed record is missing. It is zero if there is no lease.
-	completeSince time.Time
-	// renewed is true if a lease scans the message's queue and has not missed its deadline.
-	renewed bool
-	// lastScan is the start of the latest scan of the message's queue, or zero.
-	lastScan time.Time
+	// record is the time of the message's record, or zero.
+	record time.Time
+	// horizon is the result of auditor.horizon.
+	horizon time.Time
 }
 
-// evaluate returns the verdict for a failed message. NotHandled invites a retry, so it requires
+// evaluate returns the verdict for a failed message. NoRecord invites a retry, so it requires
 // evidence that a record would still exist.
 func evaluate(m queuescan.Message, e evidence) Finding {
 	unknown := func(reason string) Finding { return Finding{Verdict: Unknown, Reason: reason} }
-	sent := idTime(m.ID)
-	// A scan shows that the inbox was on only if a recent record predates the scan.
-	scanShowsInboxOn := e.renewed && e.oldest.Sub(e.lastScan) < clockSkew
 	switch {
 	case m.Unreadable:
 		return Finding{Verdict: Unreadable}
@@ -88,25 +74,12 @@ func evaluate(m queuescan.Message, e evidence) Finding {
 		return unknown("The message also failed in another transport, which may have handled it.")
 	case e.batched:
 		return unknown("The message failed in a transport with batch handlers, which leave no record.")
-	// Created restarts at each retry, so only the id can say when the message was first sent. An id
-	// that is younger than its row does not.
-	case sent.IsZero(), sent.Sub(earliest(e.now, m.Created)) > clockSkew:
+	case idTime(m.ID).IsZero(): // The row's own times restart at each retry.
 		return unknown("The id does not show when the message was first sent, so its record may have expired.")
-	case !e.renewed && e.now.Sub(sent) >= certainRetention(e.retention)-clockSkew:
-		return unknown("The message is older than " + display.WithDays(certainRetention(e.retention)) +
-			", so its record may have been deleted.")
-	// An older record shows that the inbox was in use when the message was sent, and has not been
-	// emptied or purged that far since. Renewal cannot fake this, because it makes records younger.
-	// A transport without a recent record may have been emptied since the last scan.
-	case e.oldest.IsZero(), !scanShowsInboxOn && sent.Sub(e.oldest) < clockSkew:
-		return unknown("The transport has no recent record that is older than the message, " +
-			"so the transport was idle, or its inbox was off or emptied.")
-	// Both kinds of evidence need this. After a restore, old records survive although newer ones are gone.
-	case sent.Sub(e.completeSince) <= clockSkew:
-		return unknown("The message was sent before renewal began, or before a break in the records, so its record may be missing. " +
-			"The cause can be an idle transport, a gap in renewal, a loss or a restore.")
+	case !idTime(m.ID).After(e.horizon):
+		return unknown("The message was sent long before renewal began or resumed, so its record may have expired.")
 	}
-	return Finding{Verdict: NotHandled}
+	return Finding{Verdict: NoRecord}
 }
 
 // certainRetention returns the age below which no record can have expired. A longer retention is

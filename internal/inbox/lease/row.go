@@ -1,190 +1,101 @@
 package lease
 
 import (
+	"crypto/rand"
 	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
-	"regexp"
-	"strconv"
-	"strings"
+	"slices"
 	"time"
 )
 
-// A lease is stored as rows whose message ids have this form, in at most 190 characters:
-//
-//	<lease id> <kind> key=value ... #<suffix>
-//
-// Unset values are omitted. The suffix is random and changes with every write, so a restored row
-// never has the key of a row that was written since the dump. The row's handled-at column holds the
-// time of the write, always in UTC. The package comment describes the kinds.
 const (
-	kindClaim    = "claim"
-	kindManifest = "manifest"
-	kindReplaced = "replaced"
-	kindUnused   = "unused"
+	// TransportName is the reserved transport name of lease rows.
+	TransportName = "messaginginbox.lease"
+	// MaxIDLength is the length of Symfony's id column.
+	MaxIDLength = 190
 
-	// The rows of the following kinds form a scan state, and share the suffix of its write.
-	kindScan     = "scan"
-	kindSeen     = "seen" // absent until one of its times is set
-	kindGap      = "gap"
-	kindSource   = "source"
-	kindComplete = "complete"
+	// idFormat is a row's message id. The suffix is random, so that a restored row collides with no later one.
+	idFormat   = "queues=%s keep=%s spacings=%s since=%s marks=%s %s %s ended=%s snapshots=%t #%s"
+	timeFormat = "20060102T150405Z"
+	// none is the digest of nothing.
+	none = "none"
 )
 
-// row is one row of a lease. Its kind determines which fields are stored.
-type row struct {
-	lease, kind, suffix string
-	written             time.Time
-
-	transport, scope string // from RowName and scopeDigest
-	retention        time.Duration
-	lost             time.Time
-	until            time.Time // the end of a retention that a standalone claim no longer requires
-
-	count                     int // of the rows of the scan state
-	last, cutoff, hold        time.Time
-	unreadable, ignored, late time.Time
-	index                     int // of the gap
-	start, end                time.Time
-	length                    time.Duration
-	table, elsewhere          string // a source is a table of the inbox's database, or is elsewhere
-	since, deadline           time.Time
-	node                      string // Set.FileNode at the write
+// Key identifies a row. It says what was scanned and under which rule, but not by whom.
+type Key struct {
+	// Queues is the Digest of the sources.
+	Queues string
+	// Keep is Rule.Keep.
+	Keep time.Duration
+	// Spacings is a digest of both spacings, so that no manifest can use the closer marks of another.
+	Spacings string
 }
 
-// field is a key and a pointer to its value.
-type field struct {
-	key   string
-	value any
-}
-
-// fields returns the stored fields in order, or nil if the kind is unknown.
-func (r *row) fields() []field {
-	switch r.kind {
-	case kindClaim:
-		return []field{
-			{"transport", &r.transport}, {"retention", &r.retention}, {"until", &r.until}, {"scope", &r.scope}, {"lost", &r.lost},
-		}
-	case kindManifest, kindReplaced:
-		return []field{{"scope", &r.scope}}
-	case kindScan:
-		return []field{{"scope", &r.scope}, {"last", &r.last}, {"cutoff", &r.cutoff}, {"hold", &r.hold}, {"rows", &r.count}}
-	case kindSeen:
-		return []field{{"unreadable", &r.unreadable}, {"ignored", &r.ignored}, {"late", &r.late}}
-	case kindGap:
-		return []field{{"number", &r.index}, {"start", &r.start}, {"end", &r.end}, {"length", &r.length}}
-	case kindSource:
-		return []field{{"table", &r.table}, {"elsewhere", &r.elsewhere}}
-	case kindComplete:
-		return []field{{"transport", &r.transport}, {"since", &r.since}, {"deadline", &r.deadline}, {"node", &r.node}}
-	case kindUnused:
-		return []field{}
+// KeyOf returns the key of the row that stores a scan.
+func KeyOf(rule Rule, scan Scan) Key {
+	key := Key{Queues: Digest(slices.Concat(scan.Sources, scan.UnreadSources)...), Keep: rule.Keep(), Spacings: none}
+	if key.Scans() && !rule.refused() {
+		key.Spacings = Digest("spacing "+rule.Spacing().String(), "snapshots "+rule.SnapshotSpacing.String())
 	}
-	return nil
+	return key
 }
 
-// String returns the value's text, or "" if it is unset. Times are rounded down to whole seconds.
-func (f field) String() string {
-	switch v := f.value.(type) {
-	case *string:
-		return *v
-	case *int:
-		return strconv.Itoa(*v)
-	case *time.Duration:
-		if *v == Unbounded {
-			return "unbounded"
-		}
-		return v.String()
-	case *time.Time:
-		if !v.Truncate(time.Second).IsZero() {
-			return v.UTC().Format(time.RFC3339)
-		}
+// Scans reports whether the runs that write the row scan any queue.
+func (k Key) Scans() bool { return k.Queues != none }
+
+// Digest returns a short text that identifies a set of names, whatever their order.
+func Digest(names ...string) string {
+	if len(names) == 0 {
+		return none
 	}
-	return ""
+	set := slices.Compact(slices.Sorted(slices.Values(names)))
+	return fmt.Sprintf("%.4x", sha256.Sum256(fmt.Appendf(nil, "%q", set)))
 }
 
-// set parses the value. It ignores errors, because parseRow compares the result with the text.
-func (f field) set(text string) {
-	switch v := f.value.(type) {
-	case *string:
-		*v = text
-	case *int:
-		*v, _ = strconv.Atoi(text)
-	case *time.Duration:
-		*v, _ = time.ParseDuration(text)
-		if text == "unbounded" {
-			*v = Unbounded
-		}
-	case *time.Time:
-		*v, _ = time.Parse(time.RFC3339, text)
+// Row is a row of the inbox table under TransportName.
+type Row struct {
+	// ID and Written are the columns message_id and handled_at. The id encodes the other fields.
+	ID      string
+	Written time.Time
+
+	Key
+	Marks
+	// Since is the start of the present series of scans, or zero. Only the audit relies on it.
+	Since time.Time
+}
+
+// Expires returns when the row's Keep stops binding, unless the row is written again.
+func (r Row) Expires() time.Time { return r.Written.Add(r.Keep) }
+
+// NewID encodes the row. It rounds the cutoffs down and the other times up, which is the cautious direction.
+func (r Row) NewID() string {
+	down := func(t time.Time) string { return t.UTC().Format(timeFormat) }
+	up := func(t time.Time) string { return down(t.Add(time.Second - 1)) }
+	return fmt.Sprintf(idFormat, r.Queues, r.Keep, r.Spacings, up(r.Since),
+		down(r.Cutoffs[0]), down(r.Cutoffs[1]), down(r.Cutoffs[2]), up(r.LastEnded), r.Snapshots, rand.Text()[:8])
+}
+
+// Decode is the inverse of NewID. An id of another format gives a row that binds nothing.
+func Decode(id string, written time.Time) Row {
+	unbinding := Row{ID: id, Written: written, Key: Key{Queues: none}}
+	row := Row{ID: id, Written: written}
+	var keep, suffix string
+	var times [5]string
+	_, err := fmt.Sscanf(id, idFormat, &row.Queues, &keep, &row.Spacings,
+		&times[0], &times[1], &times[2], &times[3], &times[4], &row.Snapshots, &suffix)
+	if err != nil {
+		return unbinding
 	}
-}
-
-func (r row) id() string {
-	words := []string{r.lease, r.kind}
-	for _, f := range r.fields() {
-		if text := f.String(); text != "" {
-			words = append(words, f.key+"="+text)
+	if row.Keep, err = time.ParseDuration(keep); err != nil {
+		return unbinding
+	}
+	for i, field := range []*time.Time{&row.Since, &row.Cutoffs[0], &row.Cutoffs[1], &row.Cutoffs[2], &row.LastEnded} {
+		if *field, err = time.Parse(timeFormat, times[i]); err != nil {
+			return unbinding
 		}
 	}
-	return strings.Join(append(words, "#"+r.suffix), " ")
+	return row
 }
 
-var rowFormat = regexp.MustCompile(`^([0-9a-f]{10}) ([a-z]+)( .*)? #(\w+)$`)
-
-// parseRow accepts only an id that this version would write in the same way. An unknown kind or key
-// may come from a later version, and may protect records.
-func parseRow(id string, written time.Time) (row, bool) {
-	parts := rowFormat.FindStringSubmatch(id)
-	if parts == nil || len(id) > MaxIDLength {
-		return row{}, false
-	}
-	r := row{lease: parts[1], kind: parts[2], suffix: parts[4], written: written}
-	for _, f := range r.fields() {
-		_, rest, _ := strings.Cut(parts[3], " "+f.key+"=")
-		text, _, _ := strings.Cut(rest, " ")
-		f.set(text)
-	}
-	return r, r.fields() != nil && r.id() == id
-}
-
-// expires returns when the row ends unless it is written again.
-func (r row) expires() time.Time {
-	lifetime := min(r.retention, maxLifetime)
-	if r.kind != kindClaim || r.scope != "" {
-		lifetime = max(lifetime, scanLifetime)
-	}
-	return r.written.Add(lifetime + gracePeriod)
-}
-
-// roundUp rounds a duration up to whole seconds.
-func roundUp(d time.Duration) time.Duration {
-	if d > Unbounded-time.Second {
-		return Unbounded
-	}
-	return (d + time.Second - 1).Truncate(time.Second)
-}
-
-// safeName leaves room for the longest claim within MaxIDLength.
-var safeName = regexp.MustCompile(`^[\w.-]{1,48}$`)
-
-// RowName returns the name of a transport or table as a lease stores it: unchanged, or as a digest if
-// it is long or has unusual characters.
-func RowName(name string) string {
-	if safeName.MatchString(name) {
-		return name
-	}
-	return "sha256:" + digest(16, name)
-}
-
-func scopeDigest(scope string) string {
-	if scope == "" {
-		return ""
-	}
-	return digest(12, scope)
-}
-
-func digest(digits int, parts ...string) string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q", parts))
-	return hex.EncodeToString(sum[:])[:digits]
-}
+// KeepPattern returns a pattern for SQL's LIKE that matches the ids of the rows with this Keep.
+func KeepPattern(keep time.Duration) string { return "% keep=" + keep.String() + " %" }

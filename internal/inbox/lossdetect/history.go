@@ -2,8 +2,6 @@ package lossdetect
 
 import (
 	"time"
-
-	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
 // Thresholds for comparing samples.
@@ -205,10 +203,10 @@ func (h *History) AfterDrop(now time.Time, protected time.Duration) *History {
 	next := *h
 	from := now.Add(-protected)
 	if h.Oldest != nil {
-		from = redelivery.Later(from, *h.Oldest)
+		from = later(from, *h.Oldest)
 	}
 	if h.Lost != nil {
-		from = redelivery.Earlier(from, h.Lost.From)
+		from = earlier(from, h.Lost.From)
 	}
 	next.Lost = newLoss(now, from, now, CauseDropped)
 	return &next
@@ -223,4 +221,18 @@ func (h *History) WithoutLoss() *History {
 	next := *h
 	next.Lost = nil
 	return &next
+}
+
+func earlier(a, b time.Time) time.Time {
+	if a.Before(b) {
+		return a
+	}
+	return b
+}
+
+func later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
 }

@@ -3,8 +3,6 @@ package lossdetect
 import (
 	"slices"
 	"time"
-
-	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
 // Cause is the likely cause of a loss, inferred from the catalog. It plays no part
@@ -67,8 +65,8 @@ func openLoss(history *History, sample Sample) *Loss {
 	case open != nil:
 		// Limit From, which would otherwise never advance for a table that is emptied every night.
 		oldestProtected := sample.Clock.Add(-sample.Protected).Truncate(time.Second)
-		found.From = redelivery.Earlier(redelivery.Later(open.From, oldestProtected), found.From)
-		found.To = redelivery.Later(open.To, found.To)
+		found.From = earlier(later(open.From, oldestProtected), found.From)
+		found.To = later(open.To, found.To)
 	}
 	return found
 }
@@ -152,7 +150,7 @@ func mustBePresent(history *History, sample Sample, record Checked) bool {
 func oldestProtected(history *History, sample Sample) time.Time {
 	first := sample.Clock.Add(-sample.Protected)
 	if history.Oldest != nil {
-		return redelivery.Later(first, *history.Oldest)
+		return later(first, *history.Oldest)
 	}
 	return first
 }

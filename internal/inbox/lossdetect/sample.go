@@ -105,6 +105,4 @@ type Counters struct {
 	Bytes int64 `json:"bytes"`
 	// Recounts is the number of VACUUM and ANALYZE runs, each of which re-estimates Live.
 	Recounts int64 `json:"recounts"`
-	// Leases is how many of the live rows are retention leases. The caller sets it.
-	Leases int64 `json:"leases"`
 }

@@ -41,7 +41,6 @@ func ForPrune(d *policy.Decision) Config {
 	prune := config.Prune
 	prune.RenewOnly = !d.MayDelete
 	prune.Retention.Duration = d.PruneAfter()
-	prune.Lease = d.Lease
 	prune.Renewal = d.Renewal
 	prune.MaxDuration = pruning.MaxDuration.Duration
 	prune.ExcludedTables, prune.WorkTables = policy.DoctrineTables(&d.Spec, d.SchemaName)
@@ -51,12 +50,7 @@ func ForPrune(d *policy.Decision) Config {
 		prune.DeclaredQueues = declaredQueues(&d.Spec)
 	}
 	prune.NamedTables = policy.NamedTables(&d.Spec)
-	for i := range d.Spec.Transports {
-		if t := &d.Spec.Transports[i]; !t.BatchHandlers && slices.Contains(prune.Transports, string(t.Name)) {
-			prune.Recorded = append(prune.Recorded, string(t.Name))
-		}
-	}
-	if d.State.Required != nil && d.State.Reset == nil {
+	if d.State.Required != nil {
 		prune.Required = &metav1.Duration{Duration: *d.State.Required}
 	}
 	if pruning.MaxReplicaLag != nil {

@@ -62,14 +62,11 @@ type Prune struct {
 	// Required is the required retention, including the margin. If nil, the window is unbounded and
 	// the run is refused.
 	Required  *metav1.Duration `json:"required,omitempty"`
-	Lease     string           `json:"lease,omitempty"`
 	RenewOnly bool             `json:"renewOnly,omitempty"`
 
 	// Queues are scanned for waiting messages, in this order.
 	Queues  []Queue            `json:"queues,omitempty"`
 	Renewal policy.RenewalPlan `json:"renewal,omitzero"`
-	// Recorded are the Transports without batch handlers.
-	Recorded []string `json:"recorded,omitempty"`
 	// FailureQueues names the Queues that hold only failed messages. See policy.FailureQueues.
 	FailureQueues []string `json:"failureQueues,omitempty"`
 	// Outboxes are the Queues whose overdue messages are reported.
@@ -88,7 +85,7 @@ type Prune struct {
 }
 
 // Renews reports whether the run scans queues.
-func (p *Prune) Renews() bool { return len(p.Queues) > 0 || p.Renewal.Scope != "" }
+func (p *Prune) Renews() bool { return len(p.Queues) > 0 || p.Renewal.Enabled }
 
 // InboxQueue is the connection through which a run finds and reads undeclared queue tables.
 var InboxQueue = Queue{Queue: credentials.Queue{Name: "(undeclared)", Type: redelivery.Doctrine}, EnvPrefix: DatabasePrefix}

@@ -48,7 +48,6 @@ func prunerOptions(config runconfig.Config, env runconfig.Connections, missingTa
 		Contract:      config.Table,
 		Transports:    prune.Transports,
 		Retention:     prune.Retention.Duration,
-		Lease:         prune.Lease,
 		RenewOnly:     prune.RenewOnly,
 		DryRun:        prune.DryRun,
 		MaxDuration:   prune.MaxDuration.Duration,
@@ -59,9 +58,8 @@ func prunerOptions(config runconfig.Config, env runconfig.Connections, missingTa
 	}
 	if prune.Renews() {
 		options.Renewal = &pruner.Renewal{
-			Policy: prune.Renewal.Policy, Scope: prune.Renewal.Scope, MaxAge: prune.Renewal.MaxAge,
+			Rule: prune.Renewal.Rule, MaxAge: prune.Renewal.MaxAge,
 			MaxDowntime: prune.Renewal.MaxDowntime, FailureQueues: prune.FailureQueues,
-			Recorded: prune.Recorded, Collected: prune.Renewal.Collected,
 			Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]dsn.Source, error) {
 				targets, unresolved := ScanTargets(config, env, pruneLimits())
 				sources, err := queuescan.Scan(ctx, targets, visit)

@@ -127,6 +127,12 @@ func ScanResult(report *pruner.ScanReport) *v1alpha1.ScanResult {
 		RecordsRenewed: report.RecordsRenewed, Problem: report.Problem,
 		Unreadable: report.UnreadableMessagesAndSources, FirstUnreadable: report.FirstUnreadable,
 	}
+	if !report.StartedAt.IsZero() {
+		result.StartedAt = &metav1.Time{Time: report.StartedAt}
+	}
+	if !report.MissedDeadline.IsZero() {
+		result.MissedDeadline = &metav1.Time{Time: report.MissedDeadline}
+	}
 	for _, q := range report.Queues {
 		queue := v1alpha1.ScannedQueue{Source: q.Source.String(), Queue: q.Name, Messages: q.Messages, WithoutID: q.WithoutID}
 		if !q.Oldest.IsZero() {

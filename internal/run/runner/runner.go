@@ -4,14 +4,10 @@ package runner
 import (
 	"context"
 	"errors"
-	"fmt"
-
-	"github.com/messaginginbox/operator/internal/inbox/leasetable"
 
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 )
@@ -62,36 +58,6 @@ func withTable(
 		return dbschema.Verdict{}, errors.New(dbschema.Classify(err).Message)
 	}
 	return dbschema.Compare(table, observed), nil
-}
-
-// ReleaseLease removes the rows that lease.Set.Removal names. A missing lease is an error. It returns
-// lease.ErrOwn unchanged.
-func ReleaseLease(ctx context.Context, table dbschema.Contract, env runconfig.Connections, id string, own bool) (lease.Removal, error) {
-	var removal lease.Removal
-	table, err := ResolveSchema(ctx, table, env)
-	if err != nil {
-		return removal, err
-	}
-	limits := postgres.Limits{ApplicationName: "messaging-inbox release-lease", ResponseTimeout: postgres.QueryTimeout}
-	conn, err := connect(ctx, env, limits)
-	if err != nil {
-		return removal, err
-	}
-	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }() // No transaction is open.
-	observed, err := dbschema.Inspect(ctx, conn, table)
-	if err == nil {
-		removal, err = leasetable.New(table, observed).Remove(ctx, conn, id, own)
-	}
-	switch {
-	case err == nil, errors.Is(err, lease.ErrOwn):
-		return removal, err
-	case errors.Is(err, lease.ErrNoLease):
-		return removal, fmt.Errorf("%s.%s has no lease %s; run inbox check to list the leases", table.Schema, table.Table, id)
-	case errors.Is(err, lease.ErrRefreshed):
-		return removal, fmt.Errorf("lease %s is still being refreshed; delete its MessagingInbox or stop its runs, and try again after 25 hours", id)
-	default:
-		return removal, errors.New(dbschema.Classify(err).Message)
-	}
 }
 
 // searchPathTimeout limits the first query of a connection. Runs and migrations have long statements, so

@@ -5,7 +5,6 @@ package metrics
 import (
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 
@@ -57,7 +56,7 @@ func Descriptions() []Description {
 		descriptions(tableMetrics, "namespace", "name"),
 		descriptions(resourceMetrics, "namespace", "name"),
 		descriptions(transportMetrics, "namespace", "name", "transport"),
-		descriptions(warningMetrics, "namespace", "name", "reason", "severity", "subject", "holds_deletion"),
+		descriptions(warningMetrics, "namespace", "name", "reason", "severity", "subject"),
 		descriptions(conditionMetrics, "namespace", "name", "condition"))
 	slices.SortFunc(all, func(a, b Description) int { return strings.Compare(a.Name, b.Name) })
 	return all
@@ -104,7 +103,7 @@ func (c *Collector) Collect(out chan<- prometheus.Metric) {
 		}
 		for _, w := range s.Warnings {
 			collect(out, warningMetrics, &w, resource.namespace, resource.name,
-				w.Reason, w.severity(), w.Subject, strconv.FormatBool(w.HoldsDeletion))
+				w.Reason, w.severity(), w.Subject)
 		}
 		for condition, status := range s.Conditions {
 			collect(out, conditionMetrics, &status, resource.namespace, resource.name, condition)

@@ -24,8 +24,8 @@ type Snapshot struct {
 
 // Warning is an entry of status.warnings. A resource has at most one per reason.
 type Warning struct {
-	Reason, Subject         string
-	Critical, HoldsDeletion bool
+	Reason, Subject string
+	Critical        bool
 }
 
 func (w *Warning) severity() string {

@@ -3,7 +3,6 @@
 package backdate
 
 import (
-	"regexp"
 	"testing"
 	"time"
 
@@ -15,15 +14,13 @@ import (
 )
 
 const (
-	selectLeaseRows = `SELECT message_id FROM messenger_inbox WHERE consumer = $1 AND starts_with(message_id, $2)`
+	selectLeaseRows = `SELECT message_id FROM messenger_inbox WHERE consumer = $1`
 	updateLeaseRow  = `UPDATE messenger_inbox SET message_id = $3, handled_at = handled_at - $4::interval
 		WHERE consumer = $1 AND message_id = $2`
 	updateRecords = `UPDATE messenger_inbox SET handled_at = handled_at - $2::interval WHERE consumer <> $1`
 )
 
-var leaseTime = regexp.MustCompile(`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ`)
-
-// Inbox makes all records and all leases older by age.
+// Inbox makes all records and all lease rows older by age.
 func Inbox(t testing.TB, databaseURL string, age time.Duration) {
 	t.Helper()
 	Leases(t, databaseURL, age)
@@ -32,21 +29,26 @@ func Inbox(t testing.TB, databaseURL string, age time.Duration) {
 	must.Get(conn.Exec(t.Context(), updateRecords, lease.TransportName, age)).Or(t)
 }
 
-// Leases makes all leases older by age, and leaves the records unchanged.
+// Leases makes all lease rows older by age, and leaves the records unchanged.
 func Leases(t testing.TB, databaseURL string, age time.Duration) {
-	t.Helper()
-	Lease(t, databaseURL, "", age)
-}
-
-// Lease makes the lease with the given id older by age. An empty id selects all leases.
-func Lease(t testing.TB, databaseURL, id string, age time.Duration) {
 	t.Helper()
 	conn := must.Get(pgx.Connect(t.Context(), databaseURL)).Or(t)
 	defer func() { _ = conn.Close(t.Context()) }()
-	for _, row := range pgtest.Values[string](t, conn, selectLeaseRows, lease.TransportName, id) {
-		aged := leaseTime.ReplaceAllStringFunc(row, func(text string) string {
-			return must.Get(time.Parse(time.RFC3339, text)).Or(t).Add(-age).Format(time.RFC3339)
-		})
-		must.Get(conn.Exec(t.Context(), updateLeaseRow, lease.TransportName, row, aged, age)).Or(t)
+	for _, id := range pgtest.Values[string](t, conn, selectLeaseRows, lease.TransportName) {
+		must.Get(conn.Exec(t.Context(), updateLeaseRow, lease.TransportName, id, LeaseID(id, age), age)).Or(t)
 	}
+}
+
+// LeaseID returns the id of a lease row with all its times older by age. An id of another format is unchanged.
+func LeaseID(id string, age time.Duration) string {
+	row := lease.Decode(id, time.Time{})
+	if !row.Scans() {
+		return id
+	}
+	for _, field := range []*time.Time{&row.Since, &row.Cutoffs[0], &row.Cutoffs[1], &row.Cutoffs[2], &row.LastEnded} {
+		if !field.IsZero() {
+			*field = field.Add(-age)
+		}
+	}
+	return row.NewID()
 }
