@@ -155,6 +155,10 @@ func (a *auditFlags) options(inbox *v1alpha1.MessagingInbox, env runconfig.Env) 
 		options.Targets = func() ([]queuescan.Target, error) { return runner.ScanTargets(config, env, postgres.Limits{}) }
 	}
 	options.Named = policy.NamedTables(&inbox.Spec)
+	options.Selection = func(schema string) queuescan.Selection {
+		excluded, work := policy.DoctrineTables(&inbox.Spec, schema)
+		return queuescan.Selection{Named: policy.NamedTables(&inbox.Spec), Work: work, Skip: excluded}
+	}
 	options.FailureQueues = append(options.FailureQueues, failureQueues(&inbox.Spec)...)
 	for i := range inbox.Spec.Transports {
 		transport := &inbox.Spec.Transports[i]

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/internal/inbox/audit"
-	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/test/support/backdate"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
@@ -147,25 +147,25 @@ func TestAudit_NamesSkippedCopy(t *testing.T) {
 func TestAudit_AcceptsRecordsThatAreRenewedOnTime(t *testing.T) {
 	t.Parallel()
 	url, spec := newApplication(t), withFailureQueue(inInboxDatabase)
-	report := pruneWith(t, url, spec).must(t, exitDone).report(t)
+	pruneWith(t, url, spec).must(t, exitDone)
 	run := func(flags ...string) outcome {
 		return finish(t, command(url, append([]string{"audit"}, flags...)...), nil)
 	}
 	run("-f", writeManifest(t, spec)).must(t, exitDone, "renewed on time: 1", "No message in these queues is at risk")
 
-	// No run has scanned the copy.
-	pgtest.ExecuteAt(t, url, "CREATE TABLE parked (LIKE messenger_messages INCLUDING ALL)",
-		"INSERT INTO parked TABLE messenger_messages")
+	// Runs do not scan another schema.
+	pgtest.ExecuteAt(t, url, "CREATE SCHEMA other", "CREATE TABLE other.parked (LIKE messenger_messages INCLUDING ALL)",
+		"INSERT INTO other.parked TABLE messenger_messages")
 	run().must(t, exitFailure, "renewed on time: 1", "have a record: 1")
 
-	pgtest.ExecuteAt(t, url, "DROP TABLE parked",
+	pgtest.ExecuteAt(t, url, "DROP TABLE other.parked",
 		"UPDATE messenger_inbox SET handled_at = handled_at - interval '8 days' WHERE message_id = '42'")
 	run().must(t, exitFailure, "have a record: 1", "at any moment")
 
 	pgtest.ExecuteAt(t, url, "UPDATE messenger_inbox SET handled_at = handled_at + interval '5 days' WHERE message_id = '42'")
-	editScanState(t, url, spec, report, func(s *redelivery.ScanState) { s.LastScan = s.LastScan.Add(-71 * time.Hour) })
+	backdate.Leases(t, url, 71*time.Hour)
 	run().must(t, exitDone, "renewed on time: 1 (last scan 2d23h ago)")
-	editScanState(t, url, spec, report, func(s *redelivery.ScanState) { s.LastScan = s.LastScan.Add(-2 * time.Hour) })
+	backdate.Leases(t, url, 2*time.Hour)
 	run().must(t, exitFailure, "have a record: 1", "run the operator")
 }
 

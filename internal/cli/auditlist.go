@@ -149,12 +149,10 @@ func writeListTable(text *bytes.Buffer, s stream, messages []listRow) {
 	_ = table.Flush()
 }
 
-// paintVerdict colors a verdict by whether the message can be retried. Other labels stay plain.
+// paintVerdict colors a verdict that speaks against a retry. NoRecord stays plain, because it is no assurance.
 func paintVerdict(s stream, label string) string {
 	verdict, _, _ := strings.Cut(label, " ")
 	switch audit.Verdict(verdict) {
-	case audit.NoRecord:
-		return s.Good(label)
 	case audit.Handled:
 		return s.Bad(label)
 	case audit.Unknown, audit.NoID, audit.Unreadable:
@@ -180,7 +178,7 @@ func shortenClass(class string, width int) string {
 func (p *listPrinter) legend(s stream) string {
 	text := "What the verdicts mean:\n"
 	line := func(label, meaning string) {
-		padding := strings.Repeat(" ", max(len(audit.Unreadable)-len(label), 0))
+		padding := strings.Repeat(" ", max(len(unknownLabel(0))-len(label), 0))
 		text += "  " + paintVerdict(s, label) + padding + "  " + s.clean(meaning) + "\n"
 	}
 	if p.found[audit.Handled] {
@@ -188,7 +186,7 @@ func (p *listPrinter) legend(s stream) string {
 	}
 	if p.found[audit.NoRecord] {
 		line(string(audit.NoRecord), "The inbox has no record of the message, so a retry runs the handlers. "+
-			"That repeats work only if the record was lost, or the inbox was off, when the message was first handled.")
+			"The work may still have been done if the inbox was off or records were lost.")
 	}
 	for i, reason := range p.reasons {
 		line(unknownLabel(i), reason+" "+checkApplicationData)

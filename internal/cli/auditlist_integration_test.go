@@ -15,7 +15,6 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/messaginginbox/operator/internal/inbox/audit"
-	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/backdate"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -74,7 +73,7 @@ func TestAuditList_YearsOldFailureQueue(t *testing.T) {
 		entries := auditList(t, url)
 		must.Equal(t, len(entries), len(rows)+1, "entries")
 		for i := range entries {
-			got, want, name := &entries[i], audit.NotHandled, "recent"
+			got, want, name := &entries[i], audit.NoRecord, "recent"
 			if n := must.Get(strconv.Atoi(got.Row)).Or(t) - 1; n < len(rows) {
 				name = rows[n].Name
 				want = map[string]audit.Verdict{
@@ -96,16 +95,14 @@ func TestAuditList_YearsOldFailureQueue(t *testing.T) {
 	page := must.Get(os.ReadFile("../../docs/getting-started/prepare.md")).Or(t)
 	example := regexp.MustCompile("(?s)```yaml\n(apiVersion: messaginginbox.*?)```").FindSubmatch(page)[1]
 	example = regexp.MustCompile("#period: .*").ReplaceAll(example, []byte("period: 168h"))
-	example = regexp.MustCompile("  namespace: .*\n").ReplaceAll(example, nil) // as for cron, and in editScanState
+	example = regexp.MustCompile("  namespace: .*\n").ReplaceAll(example, nil) // as for cron
 	file := filepath.Join(t.TempDir(), "inbox.yaml")
 	must.Succeed(t, os.WriteFile(file, example, 0o600))
 	prune := command(url, "prune", "-f", file, "-o", "json")
 	first := finish(t, prune, nil).must(t, exitDone).report(t)
 	must.Equal(t, first.Scan.RecordsRenewed, int64(2*len(ids)), "renewed records")
 
-	const sameQueues = `transports: [{name: async, type: doctrine, failureTransport: failed},
-		{name: failed, type: doctrine, inbox: false}]`
-	editScanState(t, url, sameQueues, first, func(s *redelivery.ScanState) { s.HoldUntil = s.LastScan })
+	backdate.Leases(t, url, 12*time.Hour)
 	second := finish(t, command(url, prune.Args[1:]...), nil).must(t, exitDone).report(t)
 	must.Equal(t, second.RowsDeleted, 1000, "deleted records")
 
@@ -138,7 +135,7 @@ func TestAuditList_UsesLatestStampAndSelectsFailedMessages(t *testing.T) {
 	must.Equal(t, strings.ContainsAny(o.stdout, "\x1b{"), false, "an escape or a payload is printed")
 
 	finish(t, command(url, "audit", "--list", "--queue-table", "missing"), nil).must(t, exitFailure, "list is incomplete")
-	finish(t, command(url, "audit", "--list", "--verdict", "safe"), nil).must(t, exitFailure, "not-handled")
+	finish(t, command(url, "audit", "--list", "--verdict", "safe"), nil).must(t, exitFailure, "no-record")
 }
 
 func TestAuditList_HoldsNoLockWhileReaderWaits(t *testing.T) {
@@ -186,112 +183,12 @@ func TestAuditList_UsesManifest(t *testing.T) {
 		"period: 720h, applicationPeriod: 168h": "2020-01-08 09:00:00",
 	} {
 		entries := decode[auditListJSON](t, list(retention, broker.URL()).must(t, exitDone).stdout).Messages
-		mustHaveVerdicts(t, entries, audit.NotHandled, audit.Unknown, audit.Handled, audit.Unknown)
+		mustHaveVerdicts(t, entries, audit.NoRecord, audit.Unknown, audit.Handled, audit.Unknown)
 		must.Equal(t, entries[2].RecordExpires.Format(time.DateTime), wantExpiry, retention)
 	}
 	entries := decode[auditListJSON](t, list("period: 1h", broker.URL()).must(t, exitDone).stdout).Messages
 	mustHaveVerdicts(t, entries, audit.Unknown, audit.Unknown, audit.Handled, audit.Unknown)
 	list("", "").must(t, exitFailure, "list is incomplete", "INBOX_QUEUE_FAILED_URL")
-}
-
-func TestAuditList_TrustsRenewalUntilOutageOrRestore(t *testing.T) {
-	t.Parallel()
-	const unknown, notHandled = audit.Unknown, audit.NotHandled
-	for name, inbox := range map[string][]string{
-		"plain": {symfony.InboxTable},
-		"partitioned": {
-			`CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL,
-				handled_at timestamp(0) NOT NULL, PRIMARY KEY (consumer, message_id)) PARTITION BY LIST (consumer)`,
-			`CREATE TABLE rest PARTITION OF messenger_inbox DEFAULT`,
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			url := newDatabase(t, append(inbox, symfony.InboxIndex, symfony.MessagesTable,
-				`INSERT INTO messenger_inbox SELECT unnest('{async,batch}'::text[]), '1', now() - interval '1 day'`)...)
-			conn := pgtest.Connect(t, url)
-			file := writeManifest(t, `retention: {applicationPeriod: 365d}, transports: [{name: async, type: doctrine, failureTransport: failed},
-				{name: batch, type: doctrine, failureTransport: failed, batchHandlers: true}, {name: failed, type: doctrine, inbox: false}]`)
-			wait := func(days int) { backdate.Inbox(t, url, time.Duration(days)*24*time.Hour) }
-			prune := func() { finish(t, command(url, "prune", "-f", file), nil).must(t, exitDone) }
-			enqueue := func(days int, transport string) {
-				headers, body := symfony.FailedJSON(symfony.UUIDv7(time.Now().AddDate(0, 0, -days)), transport)
-				must.Get(conn.Exec(t.Context(), `INSERT INTO messenger_messages (headers, body, queue_name) VALUES ($1, $2, 'failed')`,
-					headers, body)).Or(t)
-			}
-			prune()
-			for range 5 {
-				pgtest.Execute(t, conn, `INSERT INTO messenger_inbox VALUES ('async', md5(random()::text), now() - interval '1 hour')`)
-				wait(2)
-				prune()
-			}
-			enqueue(12, "async") // older than the first record
-			enqueue(10, "async")
-			enqueue(2, "async")
-			enqueue(2, "batch")
-			mustHaveVerdicts(t, auditList(t, url), unknown, notHandled, notHandled, unknown)
-			finish(t, command(url, "audit", "--list"), nil).must(t, exitDone, notHandledExceptions...)
-			finish(t, command(url, "audit"), nil).must(t, exitFailure, "older than the oldest record: at least 1\n")
-
-			wait(8) // Symfony may really keep records for 7 days, although a year is declared.
-			pgtest.Execute(t, conn, `INSERT INTO messenger_inbox VALUES ('async', '2', now() - interval '4 days')`)
-			mustHaveVerdicts(t, auditList(t, url, "-f", file), unknown, unknown, notHandled, unknown)
-			prune()
-			pgtest.Execute(t, conn, `INSERT INTO messenger_inbox VALUES ('async', '3', now() - interval '20 days'), ('async', '4', now())`)
-			wait(1)
-			prune()
-			mustHaveVerdicts(t, auditList(t, url), unknown, unknown, notHandled, unknown)
-
-			pgtest.Execute(t, conn, `CREATE TABLE dump AS TABLE messenger_inbox; TRUNCATE messenger_inbox; INSERT INTO messenger_inbox TABLE dump`)
-			mustHaveVerdicts(t, auditList(t, url), unknown, unknown, unknown, unknown)
-			prune()
-			mustHaveVerdicts(t, auditList(t, url), unknown, unknown, unknown, unknown)
-			wait(3) // Ids do not age, so the third message now dates from after the restore.
-			mustHaveVerdicts(t, auditList(t, url), unknown, unknown, notHandled, unknown)
-		})
-	}
-}
-
-func TestAuditList_IsUnknownForMessageSentWhileInboxWasOff(t *testing.T) {
-	t.Parallel()
-	// The inbox of orders is off from day 0 to day 16, and that of mail stays on. Today is day 18.
-	const sentWhileOff, onAgain, sentWhileOn, today = 14, 16, 17, 18
-	for name, lastScan := range map[string]int{"no run": -1, "sent after the last scan": 13, "daily runs": today} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			url := newDatabase(t, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable)
-			conn := pgtest.Connect(t, url)
-			file := writeManifest(t, `retention: {applicationPeriod: 365d}, transports: [{name: orders, type: doctrine, failureTransport: failed},
-				{name: mail, type: doctrine, failureTransport: failed}, {name: failed, type: doctrine, inbox: false}]`)
-			record := func(transport string) {
-				must.Get(conn.Exec(t.Context(),
-					`INSERT INTO messenger_inbox VALUES ($1, md5(random()::text), now() - interval '1 hour')`, transport)).Or(t)
-			}
-			enqueue := func(day int, transport string) {
-				headers, body := symfony.FailedJSON(symfony.UUIDv7(time.Now().AddDate(0, 0, day-today)), transport)
-				must.Get(conn.Exec(t.Context(), `INSERT INTO messenger_messages (headers, body, queue_name) VALUES ($1, $2, 'failed')`,
-					headers, body)).Or(t)
-			}
-			for day := range today + 1 {
-				backdate.Inbox(t, url, 24*time.Hour)
-				record("mail")
-				if day == 0 || day >= onAgain {
-					record("orders")
-				}
-				if day <= lastScan {
-					finish(t, command(url, "prune", "-f", file), nil).must(t, exitDone)
-				}
-			}
-			enqueue(sentWhileOff, "orders")
-			enqueue(sentWhileOff, "mail")
-			enqueue(sentWhileOn, "orders")
-			mustHaveVerdicts(t, auditList(t, url, "-f", file), audit.Unknown, audit.NotHandled, audit.NotHandled)
-			must.Contain(t, auditList(t, url)[0].Reason, "idle")
-
-			pgtest.Execute(t, conn, `DELETE FROM messenger_inbox WHERE consumer = 'orders' AND handled_at > now() - interval '7 days'`)
-			mustHaveVerdicts(t, auditList(t, url, "-f", file), audit.Unknown, audit.NotHandled, audit.Unknown) // as if still off
-		})
-	}
 }
 
 func TestAuditList_RefusesOtherIDType(t *testing.T) {

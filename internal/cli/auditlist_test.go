@@ -55,7 +55,8 @@ func TestListPrinter_Fits100Columns(t *testing.T) {
 	}
 	must.Equal(t, strings.Count(text, listedID), len(entries), "complete ids")
 	must.Contain(t, text, ` App\Message\Order `, " SendEmailMessage ", " RecalculateSubscriptionInvoice... ", "1893456000000-12 ")
-	must.Contain(t, text, notHandledExceptions...)
+	must.Contain(t, strings.Join(strings.Fields(text), " "), "no-record The inbox has no record of the message, so a retry runs "+
+		"the handlers. The work may still have been done if the inbox was off or records were lost. unknown (1)")
 }
 
 func TestListPrinter_ExplainsOnlyVerdictsThatOccur(t *testing.T) {

@@ -77,11 +77,12 @@ func TestListPrinter_FitsTerminalAndColorsOnlyVerdicts(t *testing.T) {
 	terminal.AllowColors(t)
 	printer := newListPrinter(outputText, nil)
 	for _, class := range []string{"handled", "\x1b[32mhandled", `App\RecalculateSubscriptionInvoiceTotalsCommand`} {
-		must.Succeed(t, printer.print(failedEntry("12345", class, audit.Finding{Verdict: audit.NotHandled}), time.Now()))
+		must.Succeed(t, printer.print(failedEntry("12345", class, audit.Finding{Verdict: audit.Handled}), time.Now()))
 	}
+	must.Succeed(t, printer.print(failedEntry("12346", "Order", audit.Finding{Verdict: audit.NoRecord}), time.Now()))
 	got := terminal.Output(t, func(screen io.Writer) { must.Succeed(t, printer.finish(screen)) })
 	mustFit(t, colorCode.ReplaceAllString(got, ""))
-	uncolored := strings.ReplaceAll(got, "\x1b[32mnot-handled\x1b[0m", "")
-	must.Equal(t, strings.Count(got, "\x1b[32mnot-handled"), 4, "verdicts in the rows and the legend")
+	uncolored := strings.ReplaceAll(got, "\x1b[31mhandled\x1b[0m", "")
+	must.Equal(t, strings.Count(got, "\x1b[31mhandled"), 4, "verdicts in the rows and the legend")
 	must.Equal(t, strings.Contains(uncolored, "\x1b"), false, "other text has an escape")
 }

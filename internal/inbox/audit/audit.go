@@ -11,8 +11,7 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/messaginginbox/operator/internal/inbox/leasetable"
+	"unicode/utf8"
 
 	"github.com/jackc/pgx/v5"
 
@@ -23,6 +22,7 @@ import (
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/inbox/drill"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/inbox/leasetable"
 	"github.com/messaginginbox/operator/internal/inbox/tablestats"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
@@ -36,9 +36,6 @@ const (
 	// backlogAge is the age above which a message is reported even if its record is younger than
 	// ackDelay. Such a record was more likely just renewed by the operator than written by a worker.
 	backlogAge = time.Hour
-	// recentScan is the longest time since a scan for which renewal counts as on time. It allows a pause
-	// over a weekend, and is when the alert InboxRenewalDue fires.
-	recentScan = 72 * time.Hour
 	// oldFailureAge is the age above which a failed message without an id no longer suggests that a sender
 	// still omits ids.
 	oldFailureAge = 7 * 24 * time.Hour
@@ -52,7 +49,7 @@ SELECT count(*) FROM (SELECT FROM {table} WHERE "consumer" <> ALL ($1::text[]) L
 
 const selectOldestSQL = `
 SELECT wanted.name, oldest.handled AT TIME ZONE 'UTC' FROM unnest($1::text[]) AS wanted (name),
-LATERAL (SELECT "handled_at" AS handled FROM {table} WHERE "consumer" = wanted.name AND "handled_at" >= $2
+LATERAL (SELECT "handled_at" AS handled FROM {table} WHERE "consumer" = wanted.name AND "handled_at" >= '0001-01-02'
 	ORDER BY "handled_at" LIMIT 1) AS oldest
 ORDER BY 2, 1`
 
@@ -79,6 +76,9 @@ type Options struct {
 	Named []string
 	// Targets resolves further queues, and may return some along with an error. It can be nil.
 	Targets func() ([]queuescan.Target, error)
+	// Selection returns the tables that runs scan besides Targets, given the inbox's schema. If nil, runs are
+	// assumed to scan the queue tables of that schema.
+	Selection func(schema string) queuescan.Selection
 
 	// List is called for each failed message, with the database's clock. If it is set, the counts of
 	// endangered messages in the Report are not computed.
@@ -147,15 +147,15 @@ type auditor struct {
 	started    time.Time // the local clock, no later than report.Time was read
 	schema     string
 	names      *strings.Replacer // fills in the placeholders of a statement
+	leaseTable leasetable.Table
 	transports []string
 	report     Report
-	lease      lease.Row // the last scan
+	runSources []string // the tables and streams that a run would scan
 
 	tableMissing bool
 	unprotected  int64 // failed messages, if tableMissing
 
 	sources          []dsn.Source
-	notRenewed       []string // tables that runs do not scan
 	queues, unlisted queuescan.Summary
 	failed           int64 // messages with a failure stamp
 	pending          []queuescan.Message
@@ -261,11 +261,7 @@ func (a *auditor) readTable(ctx context.Context, contract dbschema.Contract) (er
 		Time: counters.Clock, Table: contract.Schema + "." + contract.Table,
 		Bytes: counters.Bytes, EstimatedRecords: count,
 	}
-	leases, err := leasetable.New(contract, observed).Read(ctx, a.conn)
-	if err != nil {
-		return err
-	}
-	a.lease = lease.Row{Written: leases.LastScan()}
+	a.leaseTable = leasetable.New(contract, observed)
 	return a.readTransports(ctx, contract, observed, reserved)
 }
 
@@ -282,7 +278,7 @@ func (a *auditor) readTransports(
 			a.report.Table, maxTransports)
 	}
 	return limits.Read(ctx, a.conn, func(tx pgx.Tx) error {
-		a.report.Transports, err = a.readOldest(ctx, tx, time.Time{})
+		a.report.Transports, err = a.readOldest(ctx, tx)
 		return err
 	})
 }
@@ -290,9 +286,9 @@ func (a *auditor) readTransports(
 // now estimates the database's clock.
 func (a *auditor) now() time.Time { return a.report.Time.Add(time.Since(a.started)) }
 
-// readOldest returns each transport's oldest record at or after from. It omits a transport without one.
-func (a *auditor) readOldest(ctx context.Context, tx pgx.Tx, from time.Time) ([]Transport, error) {
-	rows, err := tx.Query(ctx, a.names.Replace(selectOldestSQL), a.transports, from.UTC())
+// readOldest returns each transport's oldest record. It omits a transport without one.
+func (a *auditor) readOldest(ctx context.Context, tx pgx.Tx) ([]Transport, error) {
+	rows, err := tx.Query(ctx, a.names.Replace(selectOldestSQL), a.transports)
 	if err != nil {
 		return nil, err
 	}
@@ -327,22 +323,32 @@ func (a *auditor) visit(ctx context.Context, m queuescan.Message) error {
 	return a.flush(ctx)
 }
 
-// flush looks up the records of the pending messages, and lists or counts the messages.
+// flush looks up the records of the pending messages, and lists or counts the messages. It reads the oldest
+// records and the lease rows last, so that a TRUNCATE between the queries cannot lead to NoRecord.
 func (a *auditor) flush(ctx context.Context) error {
 	defer func() {
 		a.pending = a.pending[:0]
 		a.pendingIDs = a.pendingIDs[:0]
 	}()
 	var found records
+	var oldest []Transport
+	anyFailed := slices.ContainsFunc(a.pending, func(m queuescan.Message) bool { return m.FailedIn != "" })
 	err := limits.Read(ctx, a.conn, func(tx pgx.Tx) (err error) {
-		found, err = a.readRecords(ctx, tx)
+		if found, err = a.readRecords(ctx, tx); err == nil && anyFailed { // Only their verdicts depend on oldest.
+			oldest, err = a.readOldest(ctx, tx)
+		}
 		return err
 	})
 	if err != nil {
 		return fmt.Errorf("read %s: %s", a.report.Table, postgres.Classify(err).Message)
 	}
+	leases, err := a.leaseTable.Read(ctx, a.conn)
+	if err != nil {
+		return errors.New(postgres.Classify(err).Message)
+	}
+	scanned := a.recentScans(leases)
 	if a.options.List != nil {
-		return a.list(found)
+		return a.list(found, oldest, scanned)
 	}
 	for _, m := range a.pending {
 		var first time.Time
@@ -351,16 +357,29 @@ func (a *auditor) flush(ctx context.Context) error {
 				first = earliest(first, handled)
 			}
 		}
-		if !first.IsZero() || !a.isScanned(m) || !idTime(m.ID).After(a.horizon(m)) {
-			a.count(m, first)
+		if !first.IsZero() || a.finding(m, found, oldest, scanned).Verdict != NoRecord {
+			a.count(m, first, scanned)
 		}
 	}
 	return nil
 }
 
+// pendingTransports returns the transports in which the pending messages can have records. The list from
+// the start of the audit is not enough: it has a limit, and a quiet transport may since have got a record.
+func (a *auditor) pendingTransports() []string {
+	transports := slices.Clone(a.transports)
+	for _, m := range a.pending {
+		isText := utf8.ValidString(m.FailedIn) && !strings.ContainsRune(m.FailedIn, 0)
+		if m.FailedIn != "" && isText && !slices.Contains(transports, m.FailedIn) {
+			transports = append(transports, m.FailedIn)
+		}
+	}
+	return transports
+}
+
 func (a *auditor) readRecords(ctx context.Context, tx pgx.Tx) (records, error) {
 	query := a.names.Replace(selectRecordsSQL)
-	rows, err := tx.Query(ctx, query, a.transports, a.pendingIDs) //nolint:rowserrcheck // ForEachRow checks it
+	rows, err := tx.Query(ctx, query, a.pendingTransports(), a.pendingIDs) //nolint:rowserrcheck // ForEachRow checks it
 	if err != nil {
 		return nil, err
 	}
@@ -378,8 +397,9 @@ func (a *auditor) readRecords(ctx context.Context, tx pgx.Tx) (records, error) {
 }
 
 // count classifies a message by the time of its oldest record, which is zero if it has none.
-func (a *auditor) count(m queuescan.Message, handled time.Time) {
+func (a *auditor) count(m queuescan.Message, handled time.Time, scanned scans) {
 	r := &a.report
+	renewal := a.lastRenewal(scanned, m.Source, handled)
 	switch {
 	case len(m.IDs) == 0 && !m.Unreadable:
 		r.WithoutID++
@@ -396,37 +416,13 @@ func (a *auditor) count(m queuescan.Message, handled time.Time) {
 		if !since.IsZero() && r.predatesRecords(since, certainRetention(a.options.Retention)) {
 			r.OlderThanRecords++
 		}
-	case a.isRenewed(handled):
+	case !renewal.IsZero():
 		r.Renewed++
-		r.LastRenewal = a.lease.Written
+		r.LastRenewal = earliest(r.LastRenewal, renewal)
 	case r.Time.Sub(handled) > ackDelay || r.Time.Sub(m.Created) > backlogAge:
 		r.WithRecord++
 		r.EstimatedFirstDeletion = earliest(r.EstimatedFirstDeletion, handled.Add(a.options.Retention))
 	}
-}
-
-// scansAreRecent reports whether runs still scan.
-func (a *auditor) scansAreRecent() bool {
-	return a.report.Time.Sub(a.lease.Written) < min(recentScan, a.options.Retention/2)
-}
-
-// isRenewed reports whether runs have kept a record of this time young.
-func (a *auditor) isRenewed(handled time.Time) bool {
-	return a.scansAreRecent() && a.lease.Written.Sub(handled) < 24*time.Hour
-}
-
-// isScanned reports whether runs still scan the queue of a message.
-func (a *auditor) isScanned(m queuescan.Message) bool {
-	return a.scansAreRecent() && !slices.Contains(a.notRenewed, m.Source.String())
-}
-
-// horizon returns the time after which a waiting message must have been sent, if its record cannot have expired.
-func (a *auditor) horizon(m queuescan.Message) time.Time {
-	renewedSince := a.now()
-	if a.isScanned(m) {
-		renewedSince = a.lease.Since
-	}
-	return renewedSince.Add(-certainRetention(a.options.Retention))
 }
 
 // predatesRecords reports whether a message available since this time predates the remaining records,

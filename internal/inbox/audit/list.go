@@ -39,15 +39,14 @@ func (a *auditor) isFailed(m queuescan.Message) bool {
 	return slices.Contains(a.options.FailureQueues, m.Queue) || namedLikeFailureQueue
 }
 
-// list reports the pending messages that have failed. oldest and leases must have been read after
-// found, so that a deletion between the queries cannot lead to the verdict NoRecord.
-func (a *auditor) list(found records) error {
+// list reports the pending messages that have failed.
+func (a *auditor) list(found records, oldest []Transport, scanned scans) error {
 	now := a.now()
 	for _, m := range a.pending {
 		entry := Entry{
 			Row: display.Printable(m.Row), Source: display.Printable(m.Source.String()), Queue: display.Printable(m.Queue),
 			Class: display.Printable(m.Class), MessageID: display.Printable(m.ID), FailedIn: display.Printable(m.FailedIn),
-			Finding: a.finding(m, found),
+			Finding: a.finding(m, found, oldest, scanned),
 		}
 		if year := m.Created.Year(); year > 1 && year < 9999 { // JSON cannot encode every year.
 			entry.Queued = m.Created.UTC()
@@ -60,11 +59,15 @@ func (a *auditor) list(found records) error {
 }
 
 // finding gathers the evidence for a message and evaluates it.
-func (a *auditor) finding(m queuescan.Message, found records) Finding {
+func (a *auditor) finding(m queuescan.Message, found records, oldest []Transport, scanned scans) Finding {
 	e := evidence{
-		retention: a.options.Retention, record: found[m.ID][m.FailedIn], horizon: a.horizon(m),
-		disabled: slices.Contains(a.options.WithoutInbox, m.FailedIn),
-		batched:  slices.Contains(a.options.Batched, m.FailedIn),
+		now: a.now(), retention: a.options.Retention, record: found[m.ID][m.FailedIn],
+		disabled:     slices.Contains(a.options.WithoutInbox, m.FailedIn),
+		batched:      slices.Contains(a.options.Batched, m.FailedIn),
+		scannedSince: scanned.since(m.Source),
+	}
+	if i := slices.IndexFunc(oldest, func(t Transport) bool { return t.Name == m.FailedIn }); i >= 0 {
+		e.oldest = oldest[i].OldestRecord
 	}
 	return evaluate(m, e)
 }

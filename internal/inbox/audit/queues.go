@@ -25,10 +25,17 @@ func (a *auditor) scanQueues(ctx context.Context, config *postgres.Config) error
 	if err != nil {
 		return fmt.Errorf("find the queue tables: %s", postgres.Classify(err).Message)
 	}
+	declared := a.declaredTargets()
+	if a.runSources, err = a.findRunSources(ctx, declared); err != nil {
+		return fmt.Errorf("find the queue tables: %s", postgres.Classify(err).Message)
+	}
+	for _, target := range declared {
+		if err = a.scan(ctx, target); err != nil {
+			a.problem("%s", err)
+		}
+	}
 	tables, copies := a.queueTables(found)
-	if a.options.Targets != nil {
-		a.scanDeclared(ctx)
-	} else if len(tables) == 0 {
+	if a.options.Targets == nil && len(tables) == 0 {
 		a.problem("the database has no table of a Doctrine transport (use -f to read queues elsewhere)")
 	}
 	for _, table := range tables {
@@ -98,19 +105,21 @@ func without(tables, unwanted []string) []string {
 	return slices.DeleteFunc(tables, func(table string) bool { return slices.Contains(unwanted, table) })
 }
 
-func (a *auditor) scanDeclared(ctx context.Context) {
+// declaredTargets resolves the declared queues, and returns one target for each table or stream.
+func (a *auditor) declaredTargets() (distinct []queuescan.Target) {
+	if a.options.Targets == nil {
+		return nil
+	}
 	targets, err := a.options.Targets()
 	if err != nil {
 		a.problem("%s", err)
 	}
-	for i, target := range targets {
-		if slices.ContainsFunc(targets[:i], target.SameTable) {
-			continue
-		}
-		if err = a.scan(ctx, target); err != nil {
-			a.problem("%s", err)
+	for _, target := range targets {
+		if !slices.ContainsFunc(distinct, target.SameTable) {
+			distinct = append(distinct, target)
 		}
 	}
+	return distinct
 }
 
 // scan reads one table or stream. An error that ends the whole audit is also stored in a.err.

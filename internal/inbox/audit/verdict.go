@@ -7,8 +7,12 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
+	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
+
+// clockSkew is the tolerated difference between the clocks of senders, workers and the database.
+const clockSkew = 5 * time.Minute
 
 // Verdict says whether a failed message was handled in the transport in which it last failed.
 type Verdict string
@@ -17,7 +21,8 @@ type Verdict string
 const (
 	// Handled means that the message has a record, so it must not be retried.
 	Handled Verdict = "handled"
-	// NoRecord means that a retry runs the handlers. The message was handled before only if its record was lost.
+	// NoRecord means that the message has no record, so a retry runs the handlers. The work may still have
+	// been done if the inbox was off or records were lost.
 	NoRecord Verdict = "no-record"
 	// Unknown means that there is no evidence for either Handled or NoRecord.
 	Unknown Verdict = "unknown"
@@ -42,21 +47,26 @@ type Finding struct {
 
 // evidence describes the inbox of the transport in which a message last failed.
 type evidence struct {
+	now       time.Time
 	retention time.Duration
 	// disabled is true if the transport is declared to have no inbox.
 	disabled bool
 	// batched is true if the transport is declared to have batch handlers.
 	batched bool
-	// record is the time of the message's record, or zero.
-	record time.Time
-	// horizon is the result of auditor.horizon.
-	horizon time.Time
+	// record is the time of the message's record, and oldest that of the transport's oldest record.
+	// Each is zero if there is no such record.
+	record, oldest time.Time
+	// scannedSince is the time from which runs have scanned the message's queue without a break. It is zero
+	// unless their last scan is recent.
+	scannedSince time.Time
 }
 
-// evaluate returns the verdict for a failed message. NoRecord invites a retry, so it requires
-// evidence that a record would still exist.
+// evaluate returns the verdict for a failed message. NoRecord requires evidence that a record would
+// not have expired.
 func evaluate(m queuescan.Message, e evidence) Finding {
 	unknown := func(reason string) Finding { return Finding{Verdict: Unknown, Reason: reason} }
+	sent := idTime(m.ID)
+	sentAfter := func(t time.Time) bool { return !t.IsZero() && sent.Sub(t) > clockSkew }
 	switch {
 	case m.Unreadable:
 		return Finding{Verdict: Unreadable}
@@ -74,10 +84,20 @@ func evaluate(m queuescan.Message, e evidence) Finding {
 		return unknown("The message also failed in another transport, which may have handled it.")
 	case e.batched:
 		return unknown("The message failed in a transport with batch handlers, which leave no record.")
-	case idTime(m.ID).IsZero(): // The row's own times restart at each retry.
+	// Created restarts at each retry, so only the id can say when the message was first sent. An id
+	// that is younger than its row does not.
+	case sent.IsZero(), sent.Sub(earliest(e.now, m.Created)) > clockSkew:
 		return unknown("The id does not show when the message was first sent, so its record may have expired.")
-	case !idTime(m.ID).After(e.horizon):
-		return unknown("The message was sent long before renewal began or resumed, so its record may have expired.")
+	case sentAfter(e.scannedSince):
+		return Finding{Verdict: NoRecord}
+	case e.now.Sub(sent) >= certainRetention(e.retention)-clockSkew:
+		return unknown("The message is older than " + display.WithDays(certainRetention(e.retention)) +
+			", and runs are not known to have scanned its queue ever since, so its record may have been deleted.")
+	// An older record shows that the inbox was in use when the message was sent, and has not been
+	// emptied or purged that far since. Renewal cannot fake this, because it makes records younger.
+	case !sentAfter(e.oldest):
+		return unknown("The transport has no record that is older than the message, " +
+			"so the transport was idle, or its inbox was off or emptied.")
 	}
 	return Finding{Verdict: NoRecord}
 }

@@ -26,9 +26,9 @@ func TestEvaluate_RequiresEvidence(t *testing.T) {
 		want   Verdict
 		reason string
 	}{
-		"all evidence":         {func(*input) {}, NotHandled, ""},
-		"no row time":          {func(i *input) { i.Created = time.Time{} }, NotHandled, ""},
-		"unlimited retention":  {func(i *input) { i.retention = math.MaxInt64 }, NotHandled, ""},
+		"all evidence":         {func(*input) {}, NoRecord, ""},
+		"no row time":          {func(i *input) { i.Created = time.Time{} }, NoRecord, ""},
+		"unlimited retention":  {func(i *input) { i.retention = math.MaxInt64 }, NoRecord, ""},
 		"record":               {func(i *input) { i.record = sent }, Handled, ""},
 		"record, random id":    {func(i *input) { i.record, i.ID = sent, "42" }, Handled, ""},
 		"record, no stamp":     {func(i *input) { i.record, i.FailedIn = sent, "" }, Unknown, "failure stamp"},
@@ -49,23 +49,22 @@ func TestEvaluate_RequiresEvidence(t *testing.T) {
 		"about to expire":      {func(i *input) { i.retention = 2*day + time.Minute }, Unknown, "older than 48h1m"},
 		"transport unrecorded": {func(i *input) { i.oldest = time.Time{} }, Unknown, "off or emptied"},
 		"emptied since":        {func(i *input) { i.oldest = sent.Add(time.Hour) }, Unknown, "off or emptied"},
-		"complete":             {func(i *input) { i.completeSince = sent.Add(-time.Hour) }, NotHandled, ""},
-		"restored since":       {func(i *input) { i.completeSince = sent.Add(time.Hour) }, Unknown, "a loss or a restore"},
-		"idle for a week":      {func(i *input) { i.renewed, i.completeSince = true, sent }, Unknown, "an idle transport"},
-		"complete within skew": {func(i *input) { i.completeSince = sent.Add(-time.Minute) }, Unknown, "a loss or a restore"},
-		"old, renewed":         {func(i *input) { i.renewed, i.retention, i.oldest = true, day, now }, NotHandled, ""},
-		"renewed, emptied":     {func(i *input) { i.renewed, i.oldest = true, time.Time{} }, Unknown, "off or emptied"},
-		"renewed, restored":    {func(i *input) { i.renewed, i.completeSince = true, now }, Unknown, "a loss or a restore"},
-		"renewed, random id":   {func(i *input) { i.renewed, i.ID = true, "42" }, Unknown, "first sent"},
-		"off since last scan":  {func(i *input) { i.renewed, i.lastScan, i.oldest = true, sent.Add(-day), now }, Unknown, "idle"},
-		"on since last scan":   {func(i *input) { i.renewed, i.lastScan = true, sent.Add(-day) }, NotHandled, ""},
+		"quiet for months":     {func(i *input) { i.oldest = now.Add(-90 * day) }, NoRecord, ""},
+		"scans began later":    {func(i *input) { i.scannedSince = now }, NoRecord, ""},
+		"scanned, old":         {func(i *input) { i.scannedSince, i.retention = sent.Add(-time.Hour), day }, NoRecord, ""},
+		"scanned, no records":  {func(i *input) { i.scannedSince, i.oldest = sent.Add(-time.Hour), time.Time{} }, NoRecord, ""},
+		"scanned, random id":   {func(i *input) { i.scannedSince, i.ID = sent.Add(-time.Hour), "42" }, Unknown, "first sent"},
+		"scanned, batched":     {func(i *input) { i.scannedSince, i.batched = sent.Add(-time.Hour), true }, Unknown, "batch handlers"},
+		"scanned later, old":   {func(i *input) { i.scannedSince, i.retention = sent.Add(time.Hour), day }, Unknown, "older than 24h"},
+		"scanned after a loss": {func(i *input) { i.scannedSince, i.oldest = now, now }, Unknown, "off or emptied"},
+		"scanned within skew":  {func(i *input) { i.scannedSince, i.oldest = sent.Add(-time.Minute), now }, Unknown, "off or emptied"},
 		"oldest within skew":   {func(i *input) { i.oldest = sent.Add(-time.Minute) }, Unknown, "off or emptied"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			in := input{
 				queuescan.Message{ID: id, IDs: []string{id}, FailedIn: "async", Created: now},
-				evidence{now: now, retention: 7 * day, oldest: now.Add(-6 * day), lastScan: now},
+				evidence{now: now, retention: 7 * day, oldest: now.Add(-6 * day)},
 			}
 			test.change(&in)
 			got := evaluate(in.Message, in.evidence)
