@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// maxThreshold limits renewal to two rewrites of a record per day.
-const maxThreshold = 12 * time.Hour
+// MaxThreshold limits renewal to two rewrites of a record per day.
+const MaxThreshold = 12 * time.Hour
 
 // Threshold returns the age at which the record of a waiting message is renewed. It shrinks with
 // maxDowntime, so that a window of minutes does not grow by hours.
-func Threshold(maxDowntime time.Duration) time.Duration { return min(maxThreshold, maxDowntime/2) }
+func Threshold(maxDowntime time.Duration) time.Duration { return min(MaxThreshold, maxDowntime/2) }
 
 // RequireWithRenewal is like Require but accounts for scanned transports. Windows start at a record's last
 // renewal, and a scanned failure transport needs no MaxAge and no limit on its retries. Each window grows

@@ -10,6 +10,7 @@ import (
 	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
 const (
@@ -17,7 +18,7 @@ const (
 	// over a weekend, and is when the alert InboxRenewalDue fires.
 	recentScan = 72 * time.Hour
 	// renewedAge is the greatest age that a renewed record has at the end of a scan.
-	renewedAge = 24*time.Hour + queuescan.Timeout
+	renewedAge = redelivery.MaxThreshold + queuescan.Timeout
 )
 
 // findRunSources returns the sources that a run would scan, under the names that it would give them.
