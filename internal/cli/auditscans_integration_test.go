@@ -139,6 +139,7 @@ func TestAuditList_DistrustsScansAfterBreak(t *testing.T) {
 
 			test.cause(app)
 			mustHaveVerdicts(t, app.list(), audit.Unknown, audit.Unknown, test.recent)
+			backdate.Leases(t, app.url, time.Minute) // Rows of the same second have no order.
 			app.prune()
 			mustHaveVerdicts(t, app.list("-f", app.file), audit.Unknown, audit.Unknown, test.recent)
 
