@@ -59,5 +59,5 @@ nav:
 - For contributors:
   - Architecture: docs/development/architecture.md
   - Safety case: docs/development/safety.md
-  - Retention leases: docs/development/leases.md
+  - The lease row: docs/development/leases.md
   - Testing: docs/development/testing.md

@@ -22,7 +22,6 @@ const (
 	auditGuide  = "docs/guides/audit.md"
 	dbaGuide    = "docs/guides/dba.md"
 	cronGuide   = "docs/guides/cron.md"
-	moveGuide   = "docs/guides/move.md"
 )
 
 // coveredBy maps the prefix of a command that needs a server to a test that runs its equivalent.
@@ -35,13 +34,10 @@ var coveredBy = map[string]string{
 	"kubectl inbox prune":   "TestPlugin_PrunesAndSuspends",
 
 	"kubectl apply -f inbox.yaml": "TestTutorial_RunsAsDocumented",
-	"kubectl delete inbox orders": "TestSetup_RenewsAndExposesMetrics",
 	"kubectl -n shop get inbox":   "TestSetup_RenewsAndExposesMetrics",
-	"kubectl inbox status -A":     "TestPlugin_PrunesAndSuspends",
 
-	"kubectl inbox acknowledge -n shop orders lease-": "TestLease_AbandonedIsReleasedWhenAcknowledged",
-	"kubectl inbox status orders":                     "TestShow_MatchesPluginGuide",
-	"kubectl inbox acknowledge":                       "TestAcknowledge_MatchesPluginGuide",
+	"kubectl inbox status orders": "TestShow_MatchesPluginGuide",
+	"kubectl inbox acknowledge":   "TestAcknowledge_MatchesPluginGuide",
 
 	"pg_restore --data-only":                   "TestPrune_ResumesAfterRestore",
 	"kubectl create configmap inbox":           "TestCronJob_RunsAsDocumented",
@@ -93,7 +89,6 @@ func TestCommands_RunAsDocumented(t *testing.T) {
 				isCLI := strings.HasPrefix(c.text, "inbox ")
 				switch {
 				case slices.Contains(setup, c): // TestSetup_RenewsAndExposesMetrics runs it.
-				case isCLI && page == moveGuide: // The tests in move_extended_test.go run it against a database.
 				case isCLI:
 					terminal.run(t, c)
 				case !tests[coveringTest(c)] && !slices.Contains(untested, c.text):

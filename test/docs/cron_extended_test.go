@@ -3,6 +3,7 @@
 package docs
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -13,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/test/support/backdate"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -112,7 +114,7 @@ func TestCronGuide_RenewsForRedis(t *testing.T) {
 	r.onPrepareGuide().follow(t, "1. Install the CLI")
 	r.followQueuesGuide(t, "Redis from cron")
 	r.requireRenewedRecord(t)
-	must.Equal(t, r.hold(t).Round(24*time.Hour), 48*time.Hour, "first hold")
+	must.Equal(t, r.hold(t).Round(24*time.Hour), 96*time.Hour, "first hold")
 
 	r.terminal.run(t, command{"inbox lint -f inbox.yaml", "errors: 0, warnings: 0, notes: 0 (searched src)"})
 	r.installDocker(t, "")
@@ -286,10 +288,16 @@ func (r cronReader) requirePrivateURL(t *testing.T) {
 	must.Equal(t, file.Mode().Perm(), 0o600, "mode of the file with the password")
 }
 
-// hold returns the time from the last run to the end of the hold.
+// hold returns the time from the last mark to the end of the hold. A run reports that only if a record has expired.
 func (r cronReader) hold(t *testing.T) time.Duration {
 	t.Helper()
-	return pgtest.ValueAt[time.Duration](t, r.database, `
-		SELECT substring(message_id, ' hold=(\S+)')::timestamptz - substring(message_id, ' last=(\S+)')::timestamptz
-		FROM messenger_inbox WHERE message_id LIKE '% hold=%'`)
+	pgtest.ExecuteAt(t, r.database, `INSERT INTO messenger_inbox VALUES ('async', 'expired', now() - interval '2 years')`)
+	output := r.runFromCron(t, ". ~/.inbox.env && inbox prune -o json -f '"+r.app+"/inbox.yaml' 2>/dev/null", 0)
+	pgtest.ExecuteAt(t, r.database, `DELETE FROM messenger_inbox WHERE message_id = 'expired'`)
+
+	var report pruner.Report
+	must.Succeed(t, json.Unmarshal([]byte(output), &report))
+	markEnded := pgtest.ValueAt[time.Time](t, r.database,
+		`SELECT substring(message_id, ' ended=(\S+)')::timestamptz FROM messenger_inbox WHERE consumer = 'messaginginbox.lease'`)
+	return report.HoldUntil.Sub(markEnded)
 }

@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -19,8 +18,6 @@ import (
 )
 
 const contractPage = "docs/concepts/contract.md"
-
-var documentedDate = regexp.MustCompile(`\d{4}-\d\d-\d\d(T[\d:]{8}Z)?`)
 
 // leasedInbox is an application's database, and a terminal in which the CLI uses it. The inbox has 1,000
 // records that are 40 days old. The message of the first waits in the failure queue.
@@ -54,15 +51,6 @@ func (i leasedInbox) prune(t *testing.T) {
 	i.terminal.run(t, command{text: "inbox prune -f inbox.yaml"})
 }
 
-// follow runs documented commands. The dates in their output may differ from the page's.
-func (i leasedInbox) follow(t *testing.T, commands []command) {
-	t.Helper()
-	for _, c := range commands {
-		c.output = documentedDate.ReplaceAllString(c.output, "...")
-		i.terminal.run(t, c)
-	}
-}
-
 func (i leasedInbox) records(t *testing.T) int {
 	t.Helper()
 	return pgtest.ValueAt[int](t, i.url, "SELECT count(*) FROM messenger_inbox WHERE consumer = 'async'")
@@ -75,36 +63,27 @@ func smallTableManifest(t *testing.T) string {
 	return withShorterPeriod(t, strings.Replace(forKubernetes, "  namespace: shop\n", "", 1))
 }
 
-// moveCommands returns the CLI commands of the guide's two sections that have any.
-func moveCommands(t *testing.T) (rename, trial []command) {
+func (i leasedInbox) leaseRows(t *testing.T) int {
 	t.Helper()
-	commands := slices.DeleteFunc(parseCommands(t, moveGuide), func(c command) bool { return !strings.HasPrefix(c.text, "inbox ") })
-	trialStart := slices.IndexFunc(commands, command.fails)
-	if trialStart < 1 {
-		t.Fatalf("%s must show a rename, and then a check that fails after a trial", moveGuide)
-	}
-	return commands[:trialStart], commands[trialStart:]
+	return pgtest.ValueAt[int](t, i.url, "SELECT count(*) FROM messenger_inbox WHERE consumer = '"+lease.TransportName+"'")
 }
 
-func TestMoveGuide_RenamesManifestWithoutRelease(t *testing.T) {
+func TestMoveGuide_RenameNeedsNoStep(t *testing.T) {
 	t.Parallel()
 	i, manifest := newLeasedInbox(t), smallTableManifest(t)
 	i.use(t, manifest, "orders")
-	i.prune(t)
+	hold := search(t, `Renewed 1 record\. (.*) until a run after`, "docs/concepts/renewal.md")[0].text
+	i.terminal.run(t, command{"inbox prune -f inbox.yaml", "...\nDone: Renewed 1 record. " + hold + " until a run after ..."})
+	must.Equal(t, i.records(t), 1000, "records after the first run")
 
+	backdate.Leases(t, i.url, time.Hour)
 	i.use(t, manifest, "shop")
-	rename, _ := moveCommands(t)
-	i.follow(t, rename)
-
-	backdate.Leases(t, i.url, 24*time.Hour)
 	i.prune(t)
-	must.Equal(t, i.records(t), 1000, "records while the old lease counts")
-	backdate.Leases(t, i.url, 2*time.Hour)
-	i.prune(t)
-	must.Equal(t, i.records(t), 1, "records after 26 hours")
+	must.Equal(t, i.records(t), 1, "records after the first run under the new name")
+	must.Equal(t, i.leaseRows(t), 1, "lease rows")
 }
 
-func TestMoveGuide_CleansUpAfterTrial(t *testing.T) {
+func TestMoveGuide_TrialNeedsNoStep(t *testing.T) {
 	t.Parallel()
 	i, manifest := newLeasedInbox(t), smallTableManifest(t)
 	i.use(t, manifest, "trial")
@@ -112,23 +91,22 @@ func TestMoveGuide_CleansUpAfterTrial(t *testing.T) {
 	for _, harmless := range []string{"inbox check -f inbox.yaml", "inbox prune --dry-run -f inbox.yaml"} {
 		i.terminal.run(t, command{text: harmless})
 	}
-	const countRows = "SELECT count(*) FROM messenger_inbox"
-	must.Equal(t, pgtest.ValueAt[int](t, i.url, countRows), 1000, "rows after the commands that leave nothing")
+	must.Equal(t, pgtest.ValueAt[int](t, i.url, "SELECT count(*) FROM messenger_inbox"), 1000, "rows after the read-only commands")
 
-	refused := command{"inbox prune -f inbox.yaml", "...\ninbox: refused: ..."}
 	i.use(t, regexp.MustCompile(`,? +failureTransport: failed`).ReplaceAllString(manifest, ""), "trial")
-	i.terminal.run(t, refused)
+	i.terminal.run(t, command{"inbox prune -f inbox.yaml", "...\ninbox: refused: ..."})
+
 	i.use(t, manifest, "orders")
-	for range 2 { // Cron runs the real manifest while the trial's lease ages.
-		i.terminal.run(t, refused)
-		backdate.Leases(t, i.url, 13*time.Hour)
+	i.prune(t)
+	backdate.Leases(t, i.url, time.Hour)
+	i.prune(t)
+	must.Equal(t, i.records(t), 1, "records after the second run")
+
+	for range 2 {
+		backdate.Leases(t, i.url, 4*24*time.Hour)
+		i.prune(t)
 	}
-
-	_, trial := moveCommands(t)
-	i.follow(t, trial)
-
-	pgtest.ExecuteAt(t, i.url, search(t, "(?s)```sql(.*?)```", moveGuide)[0].text)
-	must.Equal(t, pgtest.ValueAt[int](t, i.url, countRows), 1, "rows without the leases")
+	must.Equal(t, i.leaseRows(t), 1, "lease rows after eight days")
 }
 
 func TestContract_ShorterPeriodWins(t *testing.T) {

@@ -20,11 +20,9 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/cli"
-	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 	"github.com/messaginginbox/operator/internal/manifest"
 	"github.com/messaginginbox/operator/internal/policy"
-	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/apiserver"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/terminal"
@@ -73,12 +71,10 @@ func TestInstallGuide_PictureShowsRealStatus(t *testing.T) {
 func statusAfterFirstRun(inbox *v1alpha1.MessagingInbox) v1alpha1.MessagingInboxStatus {
 	ranAt := evaluatedAt.Add(-10 * time.Minute)
 	inbox.CreationTimestamp.Time = ranAt
-	leases := &lease.Set{Now: ranAt}
 	facts := &policy.Facts{
 		Database: policy.DatabaseFacts{
 			Inspected: true, SchemaName: "public", Schema: policy.SchemaFacts{Met: true, TableID: "1", Renewable: true},
 		},
-		Leases: policy.LeaseFacts{ID: "0123456789", Found: leases, Current: leases},
 		Records: policy.RecordFacts{
 			Sample:     &lossdetect.Sample{Counters: lossdetect.Counters{Clock: ranAt, Rows: 308_412, Bytes: 53 << 20}},
 			Transports: &policy.TransportSample{All: true, LastRecords: map[string]time.Time{"async": ranAt}},
@@ -87,16 +83,10 @@ func statusAfterFirstRun(inbox *v1alpha1.MessagingInbox) v1alpha1.MessagingInbox
 	}
 	first := policy.Evaluate(inbox, facts, ranAt)
 
-	scanned := func(redelivery.ScanState, time.Time) redelivery.ScanState {
-		return redelivery.ScanState{LastScan: ranAt}
-	}
-	for _, write := range leases.AdvanceScan(first.Lease, first.Renewal.Scope, nil, scanned, lease.Completeness{}) {
-		leases.Add(write.ID, ranAt)
-	}
 	queue := v1alpha1.ScannedQueue{Source: "public.messenger_messages", Queue: "failed", Messages: 3}
 	run := &v1alpha1.PruningRun{
 		Job: "orders-prune-1", Result: v1alpha1.RunDone, CompletedAt: metav1.NewTime(ranAt), RenewOnly: !first.MayDelete,
-		Scan: &v1alpha1.ScanResult{RecordsRenewed: 1, Queues: []v1alpha1.ScannedQueue{queue}},
+		Scan: &v1alpha1.ScanResult{StartedAt: new(metav1.NewTime(ranAt)), RecordsRenewed: 1, Queues: []v1alpha1.ScannedQueue{queue}},
 	}
 	facts.Cluster.Pruning = policy.PruningJobs{
 		Sequence: policy.JobSequence{Created: 1, Recorded: 1, LastStart: ranAt.Unix()},

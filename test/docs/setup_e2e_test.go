@@ -67,7 +67,7 @@ func TestSetup_RenewsAndExposesMetrics(t *testing.T) {
 	}
 
 	terminal.run(t, command{text: "cd '" + application + "'"})
-	renameResource(t, terminal)
+	renameResource(t, terminal, url)
 
 	t.Run("RabbitMQ", func(t *testing.T) { testSetupWithRabbitMQ(t, env, binaries) })
 }
@@ -81,19 +81,20 @@ func requireRenewal(t *testing.T, terminal *shell, url string) {
 		`SELECT handled_at > now() - interval '1 day' FROM messenger_inbox WHERE message_id = 'order-1'`), true, "renewed")
 }
 
-// renameResource follows the guide that renames the resource from orders to shop.
-func renameResource(t *testing.T, terminal *shell) {
+// renameResource renames the resource from orders to shop. The new resource deletes without a hold of its own.
+func renameResource(t *testing.T, terminal *shell, url string) {
 	t.Helper()
-	terminal.run(t, command{text: "kubectl config set-context --current --namespace=shop"})
-	terminal.run(t, command{text: "sed -i 's/name: orders/name: shop/' inbox.yaml"})
-	for _, c := range commandsIn(t, section(t, moveGuide, "Rename a resource")) {
-		if strings.HasPrefix(c.text, "kubectl get") {
-			terminal.run(t, command{text: "kubectl wait --for=condition=RecordsRenewed inbox/shop --timeout=3m"})
-			terminal.run(t, command{text: "kubectl wait --for=condition=PruningHealthy inbox/shop --timeout=3m"})
-		}
-		terminal.run(t, c)
+	for _, text := range []string{
+		"sed -i 's/name: orders/name: shop/' inbox.yaml",
+		"kubectl -n shop apply -f inbox.yaml",
+		"kubectl -n shop wait --for=condition=RecordsRenewed inbox/shop --timeout=3m",
+		"kubectl -n shop wait --for=condition=PruningHealthy inbox/shop --timeout=3m",
+		"kubectl -n shop delete inbox orders",
+	} {
+		terminal.run(t, command{text: text})
 	}
-	terminal.run(t, command{"kubectl get inbox -o jsonpath='{.items[*].metadata.name}.'", "shop."})
+	prune := func() { terminal.run(t, command{text: "kubectl inbox prune shop --now -n shop"}) }
+	must.EqualList(t, survivorsOf(t, url, prune, "finished", "order-1"), []string{"order-1"})
 }
 
 // addPrometheus creates the objects of a Prometheus installation that the monitoring guide uses. No

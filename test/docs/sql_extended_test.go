@@ -71,7 +71,7 @@ func TestAdministratorGuide_RunsAsDocumented(t *testing.T) {
 			RETURN NULL; END$$`,
 		`CREATE TRIGGER note AFTER INSERT OR UPDATE ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION note()`)
 	r.terminal.run(t, command{text: "inbox prune -f inbox.yaml"})
-	for consumer, work := range map[string]string{"async": "`UPDATE`", "messaginginbox.lease": "Write lease rows"} {
+	for consumer, work := range map[string]string{"async": "`UPDATE`", "messaginginbox.lease": "Write the lease row"} {
 		documented := search(t, `(?m)^\| `+work+`.* \| (\w+ \| \w+) \|$`, dbaGuide)[0].text
 		must.EqualList(t, pgtest.Values[string](t, conn, "SELECT DISTINCT timeouts FROM writes WHERE consumer = $1", consumer),
 			[]string{documented}, work)
