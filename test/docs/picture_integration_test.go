@@ -90,7 +90,7 @@ func statusAfterFirstRun(inbox *v1alpha1.MessagingInbox) v1alpha1.MessagingInbox
 	}
 	facts.Cluster.Pruning = policy.PruningJobs{
 		Sequence: policy.JobSequence{Created: 1, Recorded: 1, LastStart: ranAt.Unix()},
-		Ended:    []policy.EndedRun{{Result: run, MayHaveStarted: true}},
+		Ended:    []policy.EndedRun{{Result: run}},
 	}
 	return policy.Evaluate(first.DeepCopy(), facts, ranAt).Status
 }
