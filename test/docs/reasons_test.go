@@ -7,13 +7,9 @@ import (
 	"testing"
 )
 
-// These patterns capture the reasons and results in Go source. A reason is one capitalized word.
-const (
-	// namedReason matches constants, fields and assignments, such as reasonHeld = "Held" or Reason: "Held".
-	namedReason = `(?i:reason|result)\w*(?: +\w+)? *(?::=|=|:) +"([A-Z]\w+)"`
-	// eventReason matches the argument after an event's type.
-	eventReason = `EventType\w+,\s+"([A-Z]\w+)"`
-)
+// reasonPattern captures the reasons and results in Go source. A reason is one capitalized word. It is in a
+// constant, field or assignment, such as reasonHeld = "Held" or Reason: "Held", or follows an event's type.
+const reasonPattern = `(?:(?i:reason|result)\w*(?: +\w+)? *(?::=|=|:) +|EventType\w+,\s+)"([A-Z]\w+)"`
 
 // A user can meet a reason in a condition, an event, a Job's log or the output of the CLI, so this test
 // searches all product code, not a list of files.
@@ -22,11 +18,9 @@ func TestRunbook_ExplainsEveryReason(t *testing.T) {
 	explained := explainedIn(t, "docs/guides/runbook.md")
 	sources := slices.Concat(files(t, "api", ".go"), files(t, "controllers", ".go"), files(t, "internal", ".go"))
 	sources = slices.DeleteFunc(sources, func(path string) bool { return strings.HasSuffix(path, "_test.go") })
-	for _, pattern := range []string{namedReason, eventReason} {
-		for _, reason := range search(t, pattern, sources...) {
-			if !explained[reason.text] {
-				t.Errorf("%s has the reason %s: give it a heading or a table row in the runbook", reason.file, reason.text)
-			}
+	for _, reason := range search(t, reasonPattern, sources...) {
+		if !explained[reason.text] {
+			t.Errorf("%s has the reason %s: give it a heading or a table row in the runbook", reason.file, reason.text)
 		}
 	}
 }
