@@ -4,9 +4,9 @@ kind: MessagingInbox
 metadata: {name: orders, namespace: shop, generation: 1}
 status:
   observedGeneration: 1
-  retention: {required: 47h, applicationPeriod: 8760h, pruneAfter: 168h}
+  retention: {required: 56h, applicationPeriod: 8760h, pruneAfter: 168h}
   table: {rows: 308412, bytes: 47185920, oldestRecord: "2026-11-23T11:45:00Z"}
-  renewal: {lastScan: "2026-11-30T11:45:00Z", deadline: "2027-11-29T18:45:00Z"}
+  renewal: {lastScan: "2026-11-30T11:45:00Z", deadline: "2027-11-28T04:37:00Z"}
   pruning:
     nextRun: "2026-11-30T12:45:00Z"
     lastRun:
@@ -18,7 +18,7 @@ status:
         recordsRenewed: 1
         queues: [{source: public.messenger_messages, queue: failed, messages: 3, oldestMessage: "2026-10-21T12:00:00Z"}]
   transports:
-  - {name: async, covered: true, window: 42h37m17.7s, lastRecord: "2026-11-30T11:30:00Z"}
+  - {name: async, covered: true, window: 50h7m17.7s, lastRecord: "2026-11-30T11:30:00Z"}
   - {name: failed}
   conditions:
   - {type: Ready, status: "True", reason: Succeeded}
