@@ -3,21 +3,20 @@
 package leasetable
 
 import (
-	"errors"
+	"fmt"
 	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
-
-	"github.com/messaginginbox/operator/internal/inbox/lease"
 
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/errclass"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/postgres"
-	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
@@ -32,9 +31,8 @@ const (
 )
 
 const (
-	own, other = "aaaaaaaaaa", "bbbbbbbbbb"
-	day        = 24 * time.Hour
-	week       = 7 * day
+	day  = 24 * time.Hour
+	week = 7 * day
 )
 
 type fixture struct {
@@ -44,7 +42,7 @@ type fixture struct {
 	table Table
 }
 
-// newFixture creates an inbox table. Neither its time zone nor the session's may affect leases.
+// newFixture creates an inbox table. Neither its time zone nor the session's may affect lease rows.
 func newFixture(t *testing.T, ddl string) fixture {
 	t.Helper()
 	url := pgtest.Shared(t).NewDatabase(t)
@@ -58,21 +56,12 @@ func newFixture(t *testing.T, ddl string) fixture {
 
 func (f fixture) read() lease.Set { return must.Get(f.table.Read(f.t.Context(), f.conn)).Or(f.t) }
 
-func (f fixture) publish(id string, retention time.Duration) error {
-	return f.table.Publish(f.t.Context(), f.conn, lease.Claim{ID: id, Transports: []string{"orders", "mail"}, Retention: retention})
+func (f fixture) record(required time.Duration) (lease.Result, error) {
+	scan := lease.Scan{Start: time.Now(), Sources: []string{"failed"}}
+	return f.table.Record(f.t.Context(), f.conn, lease.Rule{Required: required}, scan)
 }
 
-// countScan counts scans as the seconds of LastScan.
-func (f fixture) countScan() error {
-	return f.table.AdvanceScan(f.t.Context(), f.conn, own, "queues", nil,
-		func(state redelivery.ScanState, _ time.Time) redelivery.ScanState {
-			return redelivery.ScanState{LastScan: time.Unix(max(state.LastScan.Unix(), 0)+1, 0)}
-		}, lease.Completeness{})
-}
-
-func (f fixture) scans() int64 { return f.read().ScanState(own, "queues").LastScan.Unix() }
-
-func TestTable_PublishesAndReleasesInEveryTableKind(t *testing.T) {
+func TestRecord_WritesToEveryTableKind(t *testing.T) {
 	t.Parallel()
 	variant := func(pairs ...string) string { return strings.NewReplacer(pairs...).Replace(plainTable) }
 	for name, ddl := range map[string]string{
@@ -85,52 +74,81 @@ func TestTable_PublishesAndReleasesInEveryTableKind(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t, ddl)
-			lookalike := lease.Set{}.Publish(lease.Claim{ID: own, Transports: []string{"orders"}, Retention: day})[0].ID
+			lookalike := lease.Row{Key: lease.KeyOf(lease.Rule{Required: 2 * week}, lease.Scan{})}.NewID()
 			pgtest.Execute(t, f.conn, "INSERT INTO inbox VALUES ('orders', '"+lookalike+"', now())")
-			must.Succeed(t, errors.Join(f.publish(own, day), f.publish(other, day), f.publish(own, week),
-				f.countScan(), f.countScan()))
-			set := f.read()
-			must.Equal(t, len(set.RowIDs), 5)
-			must.Equal(t, set.Retention(own), week)
-			expires := set.Evaluate(lease.Deletion{ID: other}).Others[0].Expires
-			must.Equal(t, expires.Sub(set.Now).Round(time.Hour), week+2*day, "lifetime of a new row")
-			must.Equal(t, f.scans(), 2)
-
-			release := func(refreshed time.Time) error { return f.table.Release(t.Context(), f.conn, own, refreshed) }
-			must.Equal(t, errors.Is(release(time.Time{}), lease.ErrRefreshed), true, "a fresh lease")
+			must.Get(f.record(day)).Or(t)
+			must.Equal(t, must.Get(f.record(week)).Or(t).Continued, false, "a new key")
 			pgtest.Execute(t, f.conn, "UPDATE inbox SET handled_at = handled_at - interval '2 days'")
-			must.Equal(t, errors.Is(release(set.Now.Add(-3*day)), lease.ErrRefreshed), true, "a lease that was abandoned again")
-			must.Succeed(t, release(set.Now.Add(-2*day)))
-			must.Equal(t, errors.Is(release(time.Time{}), lease.ErrNoLease), true, "a released lease")
-			must.Equal(t, f.read().Retention(other), day)
-			must.Equal(t, pgtest.Value[int](t, f.conn, "SELECT count(*) FROM inbox"), 3, "the record and the other lease")
+			must.Equal(t, must.Get(f.record(week)).Or(t).Continued, true, "a known key")
+
+			set := f.read()
+			must.Equal(t, len(set.Rows), 2)
+			must.Equal(t, set.LimitByKeep().KeptBy.Expires().Sub(set.Now).Round(time.Hour), week)
+			must.Equal(t, pgtest.Value[int](t, f.conn, "SELECT count(*) FROM inbox WHERE "+IsRecord), 1)
 		})
 	}
 }
 
-func TestPublish_FailsWithoutPartition(t *testing.T) {
+func TestRecord_ExplainsRejectedRow(t *testing.T) {
 	t.Parallel()
-	must.Fail(t, newFixture(t, listPartitions).publish(own, week), "23514")
-}
-
-func TestPublish_DetectsSwallowedWrites(t *testing.T) {
-	t.Parallel()
-	f := newFixture(t, plainTable)
-	must.Succeed(t, f.publish(own, week))
-	pgtest.Execute(t, f.conn, "UPDATE inbox SET handled_at = handled_at - interval '1 day'",
-		"CREATE FUNCTION veto() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN OLD; END'",
-		"CREATE TRIGGER veto BEFORE INSERT OR UPDATE ON inbox FOR EACH ROW EXECUTE FUNCTION veto()")
-	for name, err := range map[string]error{
-		"insert": f.publish(other, week), "change": f.publish(own, day), "refresh": f.publish(own, week),
+	for message, ddl := range map[string]string{
+		"has no partition for the transport " + lease.TransportName: listPartitions,
+		"rejects rows with the transport name":                      plainTable + "; ALTER TABLE inbox ADD CHECK (consumer = 'orders')",
 	} {
-		must.Equal(t, errors.Is(err, ErrSwallowed), true, name, err)
+		_, err := newFixture(t, ddl).record(week)
+		must.Fail(t, err, message)
+		must.Equal(t, postgres.Classify(err).Reason, errclass.ReasonSchemaMismatch)
 	}
 }
 
-func TestAdvanceScan_SerializesWriters(t *testing.T) {
+func TestRecord_DetectsDiscardedWrites(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, plainTable)
+	must.Get(f.record(week)).Or(t)
+	pgtest.Execute(t, f.conn,
+		"CREATE FUNCTION veto() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN OLD; END'",
+		"CREATE TRIGGER veto BEFORE INSERT OR UPDATE ON inbox FOR EACH ROW EXECUTE FUNCTION veto()")
+	must.Get(f.record(day)).Fails(t, "discards the INSERT")
+	must.Get(f.record(week)).Fails(t, "discards the INSERT or UPDATE")
+}
+
+func TestRecord_OverwritesRestoredRow(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, plainTable)
+	restored := must.Get(f.record(week)).Or(t).Row.NewID()
+	pgtest.Execute(t, f.conn, fmt.Sprintf("INSERT INTO inbox VALUES ('%s', '%s', '2020-01-01')", lease.TransportName, restored))
+	must.Equal(t, must.Get(f.record(week)).Or(t).Continued, false, "the run that finds both rows")
+	must.Equal(t, must.Get(f.record(week)).Or(t).Continued, true, "the next run")
+}
+
+func TestChanged_DetectsEveryWrite(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, plainTable)
+	changed := f.table.sql("SELECT " + fmt.Sprintf(f.table.Changed(), 1))
+	for _, write := range []string{"insert", "update"} {
+		known := f.read().IDs()
+		must.Equal(t, pgtest.Value[bool](t, f.conn, changed, known), false, "before the", write)
+		must.Get(f.record(week)).Or(t)
+		must.Equal(t, pgtest.Value[bool](t, f.conn, changed, known), true, "after the", write)
+	}
+}
+
+func TestRead_FailsWithTooManyRows(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, plainTable)
+	const insert = "INSERT INTO inbox SELECT '" + lease.TransportName + "', n, now() FROM generate_series(%d, %d) AS n"
+	pgtest.Execute(t, f.conn, fmt.Sprintf(insert, 1, MaxRows))
+	must.Equal(t, len(f.read().Rows), MaxRows)
+	pgtest.Execute(t, f.conn, fmt.Sprintf(insert, 0, 0))
+	must.Get(f.table.Read(t.Context(), f.conn)).Fails(t, "has over 1000 rows")
+}
+
+// Only the first run finds no mark. Without the lock, a run would insert a second row or update a replaced one.
+func TestRecord_SerializesWriters(t *testing.T) {
 	t.Parallel()
 	const writers, scansEach = 4, 10
 	f := newFixture(t, plainTable)
+	var firstRuns atomic.Int32
 	var group sync.WaitGroup
 	for range writers {
 		writer := f
@@ -138,8 +156,12 @@ func TestAdvanceScan_SerializesWriters(t *testing.T) {
 		pgtest.Execute(t, writer.conn, "SET default_transaction_isolation = 'repeatable read'")
 		group.Go(func() {
 			for done := 0; done < scansEach; {
-				if err := writer.countScan(); err == nil {
+				result, err := writer.record(week)
+				if err == nil {
 					done++
+					if !result.Continued {
+						firstRuns.Add(1)
+					}
 				} else if postgres.Classify(err).Reason != errclass.ReasonLockTimeout {
 					t.Error(err)
 					return
@@ -148,6 +170,6 @@ func TestAdvanceScan_SerializesWriters(t *testing.T) {
 		})
 	}
 	group.Wait()
-	must.Equal(t, f.scans(), writers*scansEach)
-	must.Equal(t, len(f.read().RowIDs), 1)
+	must.Equal(t, firstRuns.Load(), 1)
+	must.Equal(t, len(f.read().Rows), 1)
 }
