@@ -40,7 +40,7 @@
 //
 // Pruning runs scan the failure transports and outboxes, and renew the record of each waiting
 // message. RequireWithRenewal therefore omits F + D for a scanned failure transport, and adds twice the
-// age at which a record is renewed. Package lease turns the scans into a safe cutoff.
+// age at which a record is renewed. Package lease turns the scans into a cutoff for deletion.
 //
 // Package simulation checks all of this independently.
 package redelivery

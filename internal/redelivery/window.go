@@ -17,8 +17,7 @@ const (
 	TermRedelivery     = "redelivery after lost acknowledgements" // k * R
 	TermRetries        = "retry delays"                           // D
 	TermDeclaredWindow = "declared window"                        // replaces the three terms above
-
-	TermRenewal = "renewal"
+	TermRenewal        = "renewal"                                // two thresholds; see RequireWithRenewal
 )
 
 // hopRole is the function of a transport on a route.
