@@ -5,6 +5,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
@@ -15,16 +16,21 @@ const (
 
 // The invariants that an episode can violate.
 const (
-	pruned      = "pruning deleted a needed record"
-	collected   = "Symfony's garbage collection deleted a needed record"
-	worse       = "a message has a second effect, which Symfony alone would have prevented"
-	stalled     = "the safe cutoff trails further than the window and the gaps explain"
-	missed      = "a scheduled scan misses its deadline"
-	unreachable = "regular scans cannot meet the deadline although all earlier deadlines were met"
+	pruned    = "pruning deleted a needed record"
+	collected = "Symfony's garbage collection deleted a needed record"
+	worse     = "a message has a second effect, which Symfony alone would have prevented"
+	stalled   = "the cutoff trails further than three spacings and the pauses explain"
+	missed    = "a scheduled scan misses its deadline"
 )
 
 // epoch is the time at which the record is written. Times of type time.Duration count from it.
 var epoch = time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)
+
+// scans describes the simulated scans.
+type scans struct {
+	interval time.Duration // from the start of one scan to the end of the next, without an outage
+	oneTable bool          // every queue, work queues included, is in one scanned table
+}
 
 // deployment is an application together with the operator under test.
 type deployment struct {
@@ -32,7 +38,11 @@ type deployment struct {
 	routes     []Route // the message is routed to all of them
 	covered    map[string]bool
 	scanned    map[string]bool
-	scans      redelivery.Scans
+	scans      scans
+	// countsTrips selects the assumption of package lease: at most two trips in a row without being seen, with
+	// stays of any length between them. Otherwise a message makes any number of trips, but is redispatched
+	// unseen only once, and only one of its unseen stays is long.
+	countsTrips bool
 	// honorsMaxAge makes messages obey maxAge in scanned queues too.
 	honorsMaxAge bool
 	// unreadable hides the message's id from scans, so that its record is never renewed.
@@ -54,17 +64,19 @@ type deployment struct {
 	// inboxRetention is how long Symfony alone keeps the record. If set, only an earlier loss is a violation.
 	inboxRetention time.Duration
 
-	policy              redelivery.RenewalPolicy
+	rule                lease.Rule
 	required, retention time.Duration
-	// applicationPeriod is Symfony's retention. If set, outages end by the published deadline.
+	// applicationPeriod is Symfony's retention. If set, outages last at most rule.MaxPause.
 	// If 0, Symfony deletes nothing and outages have any length.
 	applicationPeriod time.Duration
 
+	// The remaining fields are mutations.
 	skipRenewal bool
 	skipDelayed bool   // scans read only the stream of a Redis transport
 	skipQueue   string // scans do not react to the copy in this transport
-	advance     func(redelivery.RenewalPolicy, redelivery.ScanState, redelivery.Scan) redelivery.ScanState
-	deadline    func(redelivery.RenewalPolicy, redelivery.ScanState, time.Duration) time.Time
+	extraTrips  int    // unseen trips beyond the assumption
+	alterScan   func(*lease.Scan)
+	alterRow    func(*lease.Row)
 }
 
 // episode simulates one record, the scans, and one copy of the message. A single copy
@@ -81,18 +93,16 @@ type episode struct {
 	collects  bool   // the deadline covers the record
 	excused   bool   // the record relies on a maxAge that the copy ignores, and no scan has noticed
 
-	state              redelivery.ScanState
+	leases             lease.Set
+	row                lease.Row     // as the last scan has stored it
 	scanStart, scanEnd time.Duration // the next complete scan
-	regularSince       time.Duration
-	firstScan          time.Duration
-	holdRestart        time.Duration // when the first ignored message replaced a short hold with a long one
-	longestGap         time.Duration
+	marksSince         time.Duration // the first scan, or the last that cleared the marks
+	longestPause       time.Duration
 	outageOdds         int // an outage follows a scan with probability 1/outageOdds
 
 	transport    string
 	visibleSince time.Duration // never while the copy is outside the scanned queues
-	inTableSince time.Duration // like visibleSince, but includes the work queues of one snapshot
-	ignoredSince time.Duration // the start of a stay that scans ignore until visibleSince, or never
+	inTableSince time.Duration // like visibleSince, but includes the work queues of one table
 	seen         bool          // a scan saw the copy since visibleSince
 	used         allowances
 }
@@ -100,6 +110,7 @@ type episode struct {
 // allowances tracks the declared limits that the copy has used since a scan last saw it.
 type allowances struct {
 	downtime         time.Duration
+	trips            int
 	inMemory         bool
 	unseenRedispatch bool
 	longUnseenStay   bool
@@ -110,16 +121,18 @@ type allowances struct {
 var unused = allowances{maxAgeEnd: never, lastDelivery: never}
 
 func runEpisode(d deployment, seed uint64) *episode {
-	e := &episode{deployment: d, Random: NewRandom(seed), visibleSince: never, inTableSince: never, ignoredSince: never, used: unused}
+	e := &episode{deployment: d, Random: NewRandom(seed), visibleSince: never, inTableSince: never, used: unused}
 	if e.oneIn(2) {
 		e.maxDelayRate = 1
 	}
 	e.outageOdds = 1 << e.rng.IntN(11)
 	// The resource is created before or after the record.
 	e.scanStart = time.Duration(e.rng.Int64N(int64(4*d.required))) - 2*d.required
-	e.scanEnd = e.scanStart + e.upTo(d.scans.Interval/2)
-	e.regularSince, e.firstScan, e.holdRestart = e.scanEnd, e.scanEnd, e.scanEnd
-	e.excused = d.policy.Declared > 0 && !d.honorsMaxAge && !d.secondTable
+	e.scanEnd = e.scanStart + e.upTo(d.scans.interval/2)
+	e.marksSince = e.scanEnd
+	e.longestPause = d.scans.interval
+	e.used.trips = 1
+	e.excused = d.rule.RequiredByMaxAge > 0 && !d.honorsMaxAge && !d.secondTable
 
 	route := e.anyRoute()
 	e.holdInMemory(route)
@@ -165,13 +178,15 @@ func (e *episode) travel(route Route) bool {
 func (e *episode) visit(s *hop) {
 	e.transport = s.name
 	e.logEvent("arrives")
-	if e.scans.OneSnapshot {
+	if e.scans.oneTable {
 		e.inTableSince = min(e.inTableSince, e.now)
 	}
 	switch {
 	case !e.scanned[s.name], e.ignored() && !s.failure && !s.relays:
+		e.startTrip()
 		e.visibleSince, e.seen = never, false
 	case !e.alwaysSeen() || e.visibleSince == never:
+		e.startTrip()
 		e.visibleSince, e.seen = e.now, false
 	}
 	switch {
@@ -212,7 +227,7 @@ func (e *episode) stayWithinLimits(s *hop) {
 func (e *episode) ignored() bool { return e.unreadable && e.namesQueues }
 
 // alwaysSeen reports whether scans account for the copy in every queue.
-func (e *episode) alwaysSeen() bool { return e.scans.OneSnapshot && !e.ignored() }
+func (e *episode) alwaysSeen() bool { return e.scans.oneTable && !e.ignored() }
 
 func (e *episode) failDeliveries(s *hop) {
 	for range s.lostAcks {
@@ -260,10 +275,22 @@ func (e *episode) stayUnbounded() {
 	}
 }
 
-// countUnseenStay applies the assumption that only one stay that no scan saw is longer than the
-// interval. A second one must end in the last delivery.
+// startTrip counts a trip if the copy leaves a scanned queue. A trip that the assumption excludes needs no record.
+func (e *episode) startTrip() {
+	if e.visibleSince == never {
+		return
+	}
+	e.used.trips++
+	if e.countsTrips && e.used.trips > 2+e.extraTrips {
+		e.used.lastDelivery = min(e.used.lastDelivery, e.now)
+	}
+}
+
+// countUnseenStay applies the assumption that only one stay that no scan saw is long. A second one must
+// end in the last delivery.
 func (e *episode) countUnseenStay() {
-	if e.seen || e.alwaysSeen() || e.now-e.visibleSince <= e.scans.Interval {
+	isShort := e.now-e.visibleSince <= e.rule.Threshold/5
+	if e.countsTrips || e.seen || e.alwaysSeen() || isShort {
 		return
 	}
 	if e.used.longUnseenStay {
@@ -275,6 +302,7 @@ func (e *episode) countUnseenStay() {
 // holdInMemory leaves the only copy with a worker, after another worker acknowledged the message.
 func (e *episode) holdInMemory(route Route) {
 	e.logEvent("is only in a worker's memory")
+	e.startTrip()
 	e.visibleSince, e.inTableSince, e.seen, e.used.inMemory = never, never, false, true
 	if s := route.handlers; s.brokered && !s.opaque {
 		e.wait(e.upTo(2 * s.handlerTime))
@@ -287,7 +315,7 @@ func (e *episode) holdInMemory(route Route) {
 // redispatch reports whether the documented limits allow a redispatch, and if so performs it.
 func (e *episode) redispatch() bool {
 	if e.used.maxAgeEnd == never && !e.seen && !e.alwaysSeen() {
-		if e.used.unseenRedispatch {
+		if e.used.unseenRedispatch && e.extraTrips == 0 {
 			return false
 		}
 		e.used.unseenRedispatch = true
@@ -321,13 +349,12 @@ func (e *episode) wait(d time.Duration) {
 	e.deleteExpired()
 }
 
-// deleteExpired deletes the record as early as possible. Pruning continues between complete scans,
-// as it does after an incomplete scan.
+// deleteExpired deletes the record as early as possible. A run may delete at any time until the next scan.
 func (e *episode) deleteExpired() {
 	switch age := e.now - e.handledAt; {
 	case e.deletedBy != "":
 		return
-	case age > e.retention && epoch.Add(e.handledAt).Before(e.state.SafeCutoff):
+	case age > e.retention && epoch.Add(e.handledAt).Before(e.limit()):
 		e.deletedBy = pruned
 	case e.collects && age > e.applicationPeriod:
 		e.deletedBy = collected
@@ -337,91 +364,98 @@ func (e *episode) deleteExpired() {
 	e.logEvent(fmt.Sprintf("loses its record of %s", e.handledAt))
 }
 
+// limit returns the time before which the lease row permits deletion now.
+func (e *episode) limit() time.Time {
+	e.leases.Now = epoch.Add(e.now)
+	return e.leases.Limit(e.row.Key).Before
+}
+
 // completeScan sees the copy only if it was visible from the scan's start to its end.
 func (e *episode) completeScan() {
-	scan := redelivery.Scan{Start: epoch.Add(e.scanStart), End: epoch.Add(e.scanEnd)}
-	scan.Ignored = e.ignored() && e.inTableSince <= e.scanStart && e.visibleSince > e.scanStart ||
-		e.ignoredOdds > 0 && e.oneIn(e.ignoredOdds)
-	if e.ignoredSince <= e.scanStart && e.scanStart < e.visibleSince {
-		scan.IgnoredAge = e.scanStart - e.ignoredSince
-	}
+	scan := lease.Scan{Start: epoch.Add(e.scanStart), Sources: []string{"declared"}}
 	if e.secondTable {
-		scan.Ignored, scan.ExceedsMaxAge = true, true
+		scan.Sources = append(scan.Sources, "undeclared")
 	}
+	toleratesCopy := e.unreadable && min(e.inTableSince, e.visibleSince) <= e.scanStart
+	toleratesOther := e.ignoredOdds > 0 && e.oneIn(e.ignoredOdds)
+	scan.Tolerated = toleratesCopy || toleratesOther
 	if e.visibleSince <= e.scanStart && e.now <= e.used.lastDelivery && (e.skipQueue == "" || e.transport != e.skipQueue) {
 		e.seen = true
 		if !e.honorsMaxAge {
 			e.used = unused
-			scan.Unreadable, scan.ExceedsMaxAge = e.unreadable, true
+			scan.Unreadable = e.unreadable
 			e.excused = e.excused && e.deletedBy != ""
 		}
-		if e.handledAt < e.scanStart-e.scans.Threshold && !e.skipRenewal && !e.unreadable {
+		if e.handledAt < e.scanStart-e.rule.Threshold && !e.skipRenewal && !e.unreadable {
 			e.handledAt = e.scanStart
 		}
 	}
 	e.storeScan(scan)
 }
 
-func (e *episode) storeScan(scan redelivery.Scan) {
-	stale := e.scanStart - e.scans.Threshold
-	if e.state.LastScan.IsZero() {
+func (e *episode) storeScan(scan lease.Scan) {
+	e.leases.Now = epoch.Add(e.scanEnd)
+	if e.row.Written.IsZero() {
 		e.logEvent("first scan")
-		e.collects = e.applicationPeriod > 0 && e.handledAt >= stale && (e.honorsMaxAge || !e.unreadable)
+		isFresh := e.handledAt >= e.scanStart-e.rule.Threshold
+		e.collects = e.applicationPeriod > 0 && isFresh && (e.honorsMaxAge || !e.unreadable)
 	} else {
-		e.longestGap = max(e.longestGap, scan.End.Sub(e.state.LastScan))
+		e.longestPause = max(e.longestPause, e.leases.Now.Sub(e.row.Written))
 	}
-	if e.policy.OneSnapshot && scan.Ignored && e.state.LastIgnored.IsZero() && !e.state.HoldUntil.IsZero() {
-		e.holdRestart = e.scanEnd
+	if scan.Unreadable {
+		e.marksSince = e.scanEnd
 	}
-	e.state = e.advance(e.policy, e.state, scan)
+	if e.alterScan != nil {
+		e.alterScan(&scan)
+	}
+	result := e.leases.Record(e.rule, scan)
+	if !result.MissedDeadline.IsZero() {
+		e.violate(missed)
+	}
+	e.storeRow(result.Row)
 	e.checkProgress()
 }
 
-// checkProgress requires the cutoff to trail by at most the window after regular scans. Otherwise it
-// may also trail by two gaps.
+// storeRow replaces the table's only lease row. The row passes through its id, which rounds its times.
+func (e *episode) storeRow(row lease.Row) {
+	row.ID = e.row.ID
+	row.Written = e.leases.Now
+	if e.alterRow != nil {
+		e.alterRow(&row)
+	}
+	e.row.Written = row.Written
+	if row != e.row { // Most scans are no marks, and encoding dominates the simulation's time.
+		e.row = lease.Decode(e.leases.Store(row)[0].ID, row.Written)
+	}
+	e.leases.Rows = append(e.leases.Rows[:0], e.row)
+}
+
+// longestTrail returns how far the cutoff may trail. After each spacing, a scan must start and end.
+func (e *episode) longestTrail() time.Duration {
+	return 3*(max(e.rule.Spacing(), e.rule.SnapshotSpacing)+2*e.longestPause) + e.rule.Threshold
+}
+
+// checkProgress requires the cutoff to advance.
 func (e *episode) checkProgress() {
-	window := e.required
-	if e.namesQueues || e.secondTable {
-		window = max(window, e.policy.LagWithoutSnapshot+e.policy.Interval)
-	}
-	if e.ignored() { // The age of an ignored copy delays the cutoff, and both the start and the end of a hold.
-		window += 2 * e.maxDowntime
-	}
-	trail, since := window, e.regularSince
-	if e.scanStart-since < window {
-		trail, since = window+2*e.longestGap, e.firstScan
-	}
-	since = max(since, e.holdRestart)
-	if !e.state.LastUnreadable.IsZero() {
-		since = max(since, e.state.LastUnreadable.Sub(epoch)+2*e.longestGap)
-	}
-	if e.scanStart-since >= trail && e.state.SafeCutoff.Before(epoch.Add(e.scanStart-trail)) {
+	oldest := e.scanStart - e.longestTrail()
+	if e.marksSince < oldest && e.row.Cutoff().Before(epoch.Add(oldest)) {
 		e.violate(stalled)
 	}
 }
 
 // scheduleScan picks the next complete scan. An outage is any time without a complete scan.
 func (e *episode) scheduleScan() {
-	half, due := e.scans.Interval/2, e.scanStart+e.scans.Interval
+	half, due := e.scans.interval/2, e.scanStart+e.scans.interval
 	longestOutage := 3 * e.required
 	if e.applicationPeriod > 0 {
-		longestOutage = e.deadline(e.policy, e.state, e.applicationPeriod).Sub(epoch) - due
-		if longestOutage < 0 {
-			e.violate(unreachable)
-		}
+		longestOutage = e.scanEnd + e.rule.MaxPause - due
 	}
 	e.scanEnd = due - half + 1 + e.upTo(half-1)
 	if e.resumes != nil {
 		e.scanEnd = e.resumes(e.scanEnd)
-		if e.scanEnd > due+longestOutage {
-			e.violate(missed)
-		}
 	} else if longestOutage > 0 && e.oneIn(e.outageOdds) {
 		e.scanEnd = due + e.upTo(longestOutage)
 		e.logEvent("outage until " + e.scanEnd.String())
-	}
-	if e.scanEnd > due {
-		e.regularSince = e.scanEnd
 	}
 	e.scanStart = e.scanEnd
 	if e.oneIn(2) {
@@ -444,7 +478,7 @@ func (e *episode) logEvent(what string) {
 
 func (e *episode) String() string {
 	text := fmt.Sprintf("%s\nrequired %s, retention %s, application %s, %+v, %+v, scanned %v\n",
-		e.violation, e.required, e.retention, e.applicationPeriod, e.scans, e.policy, e.scanned)
+		e.violation, e.required, e.retention, e.applicationPeriod, e.scans, e.rule, e.scanned)
 	for _, event := range e.log {
 		text += fmt.Sprintf("%24s  %-8s %s\n", event.At, event.Transport, event.Description)
 	}

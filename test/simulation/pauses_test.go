@@ -27,15 +27,14 @@ func stockDeployment(t *testing.T, workQueue redelivery.Type) deployment {
 		transports: []redelivery.Transport{orders, {Name: "failed", Type: redelivery.Doctrine, Scanned: true, MaxAge: zero()}},
 		covered:    map[string]bool{"orders": true},
 		scanned:    map[string]bool{"orders": orders.Scanned, "failed": true},
-		scans:      redelivery.NewScans(redelivery.DefaultMaxDowntime, orders.Scanned),
-		advance:    redelivery.RenewalPolicy.Advance,
-		deadline:   redelivery.RenewalPolicy.Deadline,
+		scans:      scans{interval: 2 * time.Hour, oneTable: orders.Scanned},
 
 		applicationPeriod: redelivery.DefaultInboxRetention,
 	}
 	d.routes = []Route{must.Get(RouteOf("orders", d.transports)).Or(t)}
 	d.configure(d.transports)
-	must.Equal(t, d.policy.Lag > 0, true, "the window is bounded")
+	must.Equal(t, d.required > d.rule.Threshold, true, "the window is bounded")
+	d.rule.MaxPause = d.applicationPeriod - d.required
 	return d
 }
 
@@ -48,6 +47,8 @@ func TestRenewal_ProgressesThroughYearsOfPauses(t *testing.T) {
 		"four hours each night": every(day, 4*time.Hour),
 		"daily":                 every(day, day),
 		"weekends":              every(week, 60*time.Hour),
+		"daily on weekdays":     func(at time.Duration) time.Duration { return every(week, 2*day)(every(day, day)(at)) },
+		"one long pause":        every(3*week, 108*time.Hour),
 		"office hours":          func(at time.Duration) time.Duration { return weekends(nights(at)) },
 	} {
 		for _, workQueue := range []redelivery.Type{
@@ -64,8 +65,21 @@ func TestRenewal_ProgressesThroughYearsOfPauses(t *testing.T) {
 				if e.wait(3 * 365 * day); e.violation != "" {
 					t.Fatal(e)
 				}
-				must.Equal(t, e.state.LastScan.Sub(e.state.SafeCutoff) < week, true, "the cutoff trails by less than a week")
+				must.Equal(t, e.row.Written.Sub(e.limit()) < 2*week, true, "the cutoff trails by less than two weeks")
 			})
 		}
 	}
+}
+
+// The deadline looks only at the last scan. If that scan has missed a message, the record is older than the
+// deadline assumes, and Symfony can delete it during the next long pause.
+func TestRenewal_DeadlineDoesNotCoverRepeatedPauses(t *testing.T) {
+	d := stockDeployment(t, redelivery.AMQP)
+	d.resumes = every(108*time.Hour, 108*time.Hour)
+	for example := range 100 {
+		if violates(d, example, collected) {
+			return
+		}
+	}
+	t.Errorf("no episode found that %s", collected)
 }

@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/property"
@@ -21,17 +22,16 @@ func drawDeployment(t *rapid.T) deployment {
 		covered:      map[string]bool{},
 		scanned:      map[string]bool{},
 		honorsMaxAge: rapid.IntRange(0, 4).Draw(t, "honorsMaxAge") == 4,
-		advance:      redelivery.RenewalPolicy.Advance,
-		deadline:     redelivery.RenewalPolicy.Deadline,
+		countsTrips:  rapid.Bool().Draw(t, "countsTrips"),
 	}
-	d.scans = redelivery.NewScans(or(d.transports[0].MaxDowntime, maxDowntime), rapid.IntRange(0, 3).Draw(t, "oneSnapshot") == 3)
+	d.scans.oneTable = rapid.IntRange(0, 3).Draw(t, "oneTable") == 3
 	// The rules hold for any interval, and a long one needs fewer scans.
-	d.scans.Interval = rapid.SampledFrom([]time.Duration{9 * time.Hour, 36 * time.Hour, 3 * time.Hour}).Draw(t, "interval")
+	d.scans.interval = rapid.SampledFrom([]time.Duration{9 * time.Hour, 36 * time.Hour, 3 * time.Hour, 168 * time.Hour}).Draw(t, "interval")
 	var routed []string
 	for i := range d.transports {
 		tr := &d.transports[i]
-		tr.Scanned = d.scans.OneSnapshot || !isMain(*tr) && rapid.IntRange(0, 3).Draw(t, "scanned") < 3
-		if d.scans.OneSnapshot {
+		tr.Scanned = d.scans.oneTable || !isMain(*tr) && rapid.IntRange(0, 3).Draw(t, "scanned") < 3
+		if d.scans.oneTable {
 			tr.Type, tr.SyncRetry, tr.SyncFailureTransport = redelivery.Doctrine, false, false
 			tr.ReplayWindow = zero() // A replayed message is in no snapshot.
 		}
@@ -45,33 +45,40 @@ func drawDeployment(t *rapid.T) deployment {
 		d.routes = append(d.routes, must.Get(RouteOf(name, d.transports)).Or(t))
 	}
 	d.configure(d.transports)
-	d.applicationPeriod = d.required * rapid.SampledFrom([]time.Duration{0, 3, 1, 2}).Draw(t, "applicationPeriod")
+	if rapid.Bool().Draw(t, "symfonyDeletes") {
+		// Symfony ignores the marks, so its retention must cover one scan and three more marks, each after a pause.
+		d.rule.MaxPause = 3 * d.scans.interval
+		d.applicationPeriod = d.scans.interval + 3*(d.required+d.rule.MaxPause)
+	}
 	return d
 }
 
 // configure derives the operator's settings from the transports that it knows.
 func (d *deployment) configure(transports []redelivery.Transport) {
-	requirement := redelivery.RequireWithRenewal(transports, d.scans)
-	d.policy = requirement.RenewalPolicy(0)
-	if d.honorsMaxAge {
-		d.policy.Declared = max(redelivery.Require(transports).Required, 1)
+	d.rule.Threshold = redelivery.Threshold(or(transports[0].MaxDowntime, maxDowntime))
+	requirement := redelivery.RequireWithRenewal(transports, d.rule.Threshold)
+	d.rule.Required = max(requirement.Required, time.Second) // 0 would mean a refused retention.
+	d.rule.SnapshotSpacing = 0
+	if d.scans.oneTable {
+		d.rule.SnapshotSpacing = redelivery.SnapshotSpacing(transports, 0)
 	}
-	d.required = max(requirement.Required, d.policy.Declared)
+	if d.honorsMaxAge {
+		d.rule.RequiredByMaxAge = max(redelivery.Require(transports).Required, 1)
+	}
+	d.required = max(d.rule.Required, d.rule.RequiredByMaxAge)
 	d.retention = d.required
 }
 
 // exceedMaxAge makes the operator rely on a maxAge that an unreadable message exceeds.
 func (d *deployment) exceedMaxAge() {
-	d.unreadable, d.retention, d.policy.Declared = true, 0, d.required
+	d.unreadable, d.retention, d.rule.RequiredByMaxAge = true, 0, d.required
 }
 
 func TestRenewal_KeepsNeededRecords(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		d, seed := drawDeployment(t), rapid.Uint64().Draw(t, "seed")
-		if rapid.Bool().Draw(t, "shared") {
-			d.retention = 0 // another resource prunes the transport, limited only by the safe cutoff
-		} else if rapid.Bool().Draw(t, "noPeriod") {
-			d.retention = max(d.required, d.applicationPeriod-min(6*time.Hour, d.applicationPeriod/4))
+		if rapid.Bool().Draw(t, "noRetention") {
+			d.retention = 0 // The lease row alone must protect the record.
 		}
 		d.unreadable = rapid.IntRange(0, 2).Draw(t, "unreadable") == 2
 		if d.unreadable && !d.honorsMaxAge && rapid.Bool().Draw(t, "exceedsMaxAge") {
@@ -86,7 +93,7 @@ func TestRenewal_KeepsNeededRecords(t *testing.T) {
 }
 
 // Scans ignore unreadable messages in work queues: the simulated one, others, or both. Every episode
-// also checks that the safe cutoff keeps advancing.
+// also checks that the cutoff keeps advancing.
 func TestRenewal_IgnoresUnreadableMessagesInWorkQueues(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		d, seed := drawDeployment(t), rapid.Uint64().Draw(t, "seed")
@@ -111,8 +118,7 @@ func TestRenewal_CoversDowntimeBeforeRedispatch(t *testing.T) {
 		},
 		covered: map[string]bool{"orders": true},
 		scanned: map[string]bool{"failed": true},
-		scans:   redelivery.Scans{Interval: time.Hour},
-		advance: redelivery.RenewalPolicy.Advance,
+		scans:   scans{interval: time.Hour},
 	}
 	for _, name := range []string{"orders", "mails"} {
 		d.routes = append(d.routes, must.Get(RouteOf(name, d.transports)).Or(t))
@@ -125,12 +131,13 @@ func TestRenewal_CoversDowntimeBeforeRedispatch(t *testing.T) {
 	}
 }
 
-// Twenty retries take two weeks, which is far longer than the window and Symfony's retention.
+// Twenty retries take two weeks, which is far longer than the window.
 func TestRenewal_CoversRetriesInScannedFailureQueue(t *testing.T) {
 	for _, kind := range []redelivery.Type{redelivery.Doctrine, redelivery.Redis} {
 		d := stockDeployment(t, redelivery.Doctrine)
 		d.transports[1].Type, d.transports[1].Retry = kind, withRetries(20)
-		d.scans.OneSnapshot = kind == redelivery.Doctrine
+		d.scans.oneTable = kind == redelivery.Doctrine
+		d.applicationPeriod, d.rule.MaxPause = 0, 0
 		d.routes = []Route{must.Get(RouteOf("orders", d.transports)).Or(t)}
 		d.configure(d.transports)
 		must.Equal(t, d.required < 72*time.Hour, true, kind, d.required)
@@ -149,132 +156,70 @@ var missingRules = map[string]struct {
 	want   string
 	mutate func(*deployment)
 }{
-	"no renewal":             {pruned, func(d *deployment) { d.skipRenewal = true }},
-	"no renewal, no pruning": {collected, func(d *deployment) { d.skipRenewal, d.retention = true, never }},
-	"no gap rule": {pruned, func(d *deployment) {
-		d.advance = func(p redelivery.RenewalPolicy, s redelivery.ScanState, scan redelivery.Scan) redelivery.ScanState {
-			if !s.LastScan.IsZero() {
-				s.LastScan = scan.Start
+	"no renewal":                 {pruned, func(d *deployment) { d.skipRenewal = true }},
+	"no renewal, no pruning":     {collected, func(d *deployment) { d.skipRenewal, d.retention = true, never }},
+	"two marks instead of three": {pruned, alterRows(func(r *lease.Row) { r.Cutoffs[0] = r.Cutoffs[1] })},
+	"marks half a spacing apart": {pruned, func(d *deployment) {
+		d.alterRow = func(r *lease.Row) {
+			if r.LastEnded.Equal(r.Written) && !r.Snapshots {
+				r.LastEnded = r.LastEnded.Add(-d.rule.Spacing() / 2)
 			}
-			return p.Advance(s, scan)
 		}
 	}},
-	"no unseen stay": {pruned, func(d *deployment) { d.policy.OneSnapshot = true }},
-	"only the last gap counts": {pruned, func(d *deployment) {
-		d.advance = func(p redelivery.RenewalPolicy, s redelivery.ScanState, scan redelivery.Scan) redelivery.ScanState {
-			if scan.End.Sub(s.LastScan) > p.Interval {
-				s.Gaps = nil
-			}
-			return p.Advance(s, scan)
+	"every scan postpones the next mark": {stalled, alterRows(func(r *lease.Row) { r.LastEnded = r.Written })},
+	"no hold without marks":              {pruned, alterRows(skipHold)},
+	"three unseen trips":                 {pruned, func(d *deployment) { d.countsTrips, d.extraTrips = true, 1 }},
+	"one snapshot instead of two": {pruned, alterRows(func(r *lease.Row) {
+		if r.Snapshots {
+			r.Cutoffs[0] = r.Cutoffs[2]
 		}
+	})},
+	"a snapshot despite a broker": {pruned, func(d *deployment) {
+		d.rule.SnapshotSpacing = redelivery.SnapshotSpacing(d.transports, 0)
 	}},
-	"every gap restarts the hold": {stalled, func(d *deployment) {
-		d.advance = func(p redelivery.RenewalPolicy, s redelivery.ScanState, scan redelivery.Scan) redelivery.ScanState {
-			if scan.End.Sub(s.LastScan) > p.Interval {
-				s.HoldUntil = scan.End.Add(p.Hold)
-			}
-			return p.Advance(s, scan)
-		}
+	"a snapshot despite a tolerated message": {pruned, func(d *deployment) {
+		d.unreadable, d.namesQueues = true, true
+		d.alterScan = func(s *lease.Scan) { s.Tolerated = false }
 	}},
-	"no hold for an unreadable message": {pruned, func(d *deployment) {
+	"a tolerated message clears the marks": {stalled, func(d *deployment) {
+		d.namesQueues, d.ignoredOdds = true, 1
+		d.alterScan = func(s *lease.Scan) { s.Unreadable = s.Tolerated }
+	}},
+	"an unreadable message does not clear the marks": {pruned, func(d *deployment) {
 		d.unreadable = true
-		d.advance = func(p redelivery.RenewalPolicy, s redelivery.ScanState, scan redelivery.Scan) redelivery.ScanState {
-			scan.Unreadable = false
-			return p.Advance(s, scan)
-		}
-	}},
-	"hold starts before the unreadable message has left": {pruned, func(d *deployment) {
-		d.unreadable = true
-		d.advance = func(p redelivery.RenewalPolicy, s redelivery.ScanState, scan redelivery.Scan) redelivery.ScanState {
-			s.LastUnreadable = time.Time{}
-			return p.Advance(s, scan)
-		}
+		d.alterScan = func(s *lease.Scan) { s.Unreadable = false }
 	}},
 	"maxAge is trusted again once the unreadable message has left": {pruned, func(d *deployment) {
-		if !d.honorsMaxAge {
-			d.exceedMaxAge()
+		if d.honorsMaxAge {
+			return
 		}
-		d.advance = func(p redelivery.RenewalPolicy, s redelivery.ScanState, scan redelivery.Scan) redelivery.ScanState {
-			if s = p.Advance(s, scan); p.Declared > 0 && !scan.ExceedsMaxAge {
-				s.SafeCutoff = scan.Start.Add(-max(p.Lag, p.Declared))
+		d.exceedMaxAge()
+		d.alterRow = func(r *lease.Row) {
+			if !r.LastEnded.IsZero() {
+				skipHold(r)
 			}
-			return s
 		}
 	}},
-	"one snapshot is trusted despite an ignored message": {pruned, func(d *deployment) {
-		d.unreadable, d.namesQueues = true, true
-		d.advance = func(p redelivery.RenewalPolicy, s redelivery.ScanState, scan redelivery.Scan) redelivery.ScanState {
-			// Only withhold the cutoff for a window after an unreadable message in a failure queue.
-			recent := scan.Start.Sub(s.LastUnreadable) < p.Lag
-			scan.Unreadable, scan.Ignored = scan.Unreadable || scan.Ignored && recent, false
-			return p.Advance(s, scan)
-		}
-	}},
-	"a message is ignored as soon as it leaves the failure queue": {pruned, func(d *deployment) {
-		d.unreadable, d.namesQueues = true, true
-		d.advance = func(p redelivery.RenewalPolicy, s redelivery.ScanState, scan redelivery.Scan) redelivery.ScanState {
-			if scan.Ignored && !s.LastUnreadable.IsZero() {
-				s.LastUnreadable, s.HoldUntil = time.Time{}, time.Time{}
-			}
-			return p.Advance(s, scan)
-		}
-	}},
-	"an ignored message stops the cutoff": {stalled, func(d *deployment) {
-		d.namesQueues, d.ignoredOdds = true, 1
-		d.advance = func(p redelivery.RenewalPolicy, s redelivery.ScanState, scan redelivery.Scan) redelivery.ScanState {
-			s.LastIgnored = time.Time{}
-			return p.Advance(s, scan)
-		}
-	}},
-	"no hold for a new resource": {pruned, func(d *deployment) {
-		d.advance = func(p redelivery.RenewalPolicy, s redelivery.ScanState, scan redelivery.Scan) redelivery.ScanState {
-			if s.LastScan.IsZero() {
-				s.LastScan = scan.Start
-			}
-			return p.Advance(s, scan)
-		}
-	}},
-	"no hold with one snapshot": {pruned, func(d *deployment) {
-		if d.scans.OneSnapshot {
-			d.policy.Hold = 0
-		}
-	}},
-	"cutoff one interval later": {pruned, func(d *deployment) {
-		d.retention = 0
-		d.advance = func(p redelivery.RenewalPolicy, s redelivery.ScanState, scan redelivery.Scan) redelivery.ScanState {
-			if s = p.Advance(s, scan); s.HoldUntil.IsZero() && p.Declared == 0 {
-				s.SafeCutoff = s.SafeCutoff.Add(p.Interval)
-			}
-			return s
-		}
-	}},
-	"cutoff passes the maxAge of an unreadable message": {pruned, func(d *deployment) {
-		d.unreadable, d.retention = d.honorsMaxAge, 0
-		d.advance = func(p redelivery.RenewalPolicy, s redelivery.ScanState, scan redelivery.Scan) redelivery.ScanState {
-			if s = p.Advance(s, scan); s.HoldUntil.IsZero() {
-				s.SafeCutoff = scan.Start.Add(-p.Lag)
-			}
-			return s
-		}
+	"keep omits the maxAge of an unreadable message": {pruned, func(d *deployment) {
+		d.unreadable, d.retention, d.rule.RequiredByMaxAge = d.honorsMaxAge, 0, 0
 	}},
 	"uncovered transports ignored": {pruned, func(d *deployment) {
 		d.configure(slices.DeleteFunc(slices.Clone(d.transports), func(tr redelivery.Transport) bool {
 			return tr.Name == "mails" && !tr.Inbox
 		}))
 	}},
-	"deadline ignores gaps": {collected, func(d *deployment) {
-		d.deadline = func(p redelivery.RenewalPolicy, s redelivery.ScanState, period time.Duration) time.Time {
-			return s.LastScan.Add(period - p.Lag)
-		}
-	}},
-	"deadline leaves no time to recover from a gap": {unreachable, func(d *deployment) {
-		d.deadline = func(p redelivery.RenewalPolicy, s redelivery.ScanState, period time.Duration) time.Time {
-			if len(s.Gaps) == 0 {
-				return s.LastScan.Add(period - p.Threshold - p.Hold - p.Interval)
-			}
-			return p.Deadline(s, period)
-		}
-	}},
+}
+
+// alterRows returns a mutation that changes each row before it is stored.
+func alterRows(alter func(*lease.Row)) func(*deployment) {
+	return func(d *deployment) { d.alterRow = alter }
+}
+
+// skipHold lets a row without enough marks delete whatever its keep permits.
+func skipHold(r *lease.Row) {
+	if r.Cutoff().IsZero() {
+		r.Cutoffs[0] = r.Written
+	}
 }
 
 func TestRenewal_DetectsMissingRules(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/property"
@@ -16,10 +17,11 @@ import (
 const undeclaredQueue = "omitted"
 
 // drawUndeclared draws a deployment whose manifest omits a failure queue, a table or both. The operator
-// prunes whatever the safe cutoff permits, and its outages have any length.
+// prunes whatever the cutoff permits, and its outages have any length.
 func drawUndeclared(t *rapid.T) deployment {
 	d := drawDeployment(t)
-	d.honorsMaxAge, d.applicationPeriod = false, 0
+	d.honorsMaxAge = false
+	d.applicationPeriod, d.rule = 0, lease.Rule{}
 	d.inboxRetention = rapid.SampledFrom([]time.Duration{365 * 24 * time.Hour, redelivery.DefaultInboxRetention}).Draw(t, "inbox.retention")
 	d.secondTable = rapid.Bool().Draw(t, "secondTable")
 	d.unreadable, d.namesQueues = rapid.Bool().Draw(t, "unreadable"), rapid.Bool().Draw(t, "namesQueues")
@@ -47,10 +49,10 @@ func drawUndeclared(t *rapid.T) deployment {
 	d.configure(manifest)
 	d.retention = 0
 	if d.secondTable {
-		d.scans.OneSnapshot = false // The policy may still claim it.
+		d.scans.oneTable = false // The rule may still claim it.
 		if rapid.Bool().Draw(t, "declaresMaxAge") {
-			d.policy.Declared = redelivery.Require(manifest).Required
-			d.required = max(d.required, d.policy.Declared)
+			d.rule.RequiredByMaxAge = redelivery.Require(manifest).Required
+			d.required = max(d.required, d.rule.RequiredByMaxAge)
 		}
 	}
 	return d
@@ -67,17 +69,15 @@ func (e *episode) overstay(s *hop) {
 	e.logEvent("stays for longer than declared")
 	if e.ignored() && (s.name != undeclaredQueue || !e.secondTable) {
 		e.visibleSince, e.seen = e.now+e.maxDowntime, false
-		e.ignoredSince = e.now
 	}
 	e.stayUnbounded()
-	e.ignoredSince = never
 	if !e.seen && !e.alwaysSeen() {
 		e.used.lastDelivery = min(e.used.lastDelivery, e.now)
 	}
 }
 
 // With the operator, no message has more effects than with Symfony alone, which keeps the record for
-// inbox.retention. Once the message is gone, the safe cutoff catches up.
+// inbox.retention. Once the message is gone, the cutoff catches up.
 func TestRenewal_IsNeverWorseThanSymfonyAlone(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		d, seed := drawUndeclared(t), rapid.Uint64().Draw(t, "seed")
@@ -89,12 +89,12 @@ func TestRenewal_IsNeverWorseThanSymfonyAlone(t *testing.T) {
 		e.resumes = func(at time.Duration) time.Duration { return at }
 		gone := epoch.Add(e.now)
 		e.wait(e.scanEnd - e.now)
-		e.wait(3*max(d.required, d.policy.LagWithoutSnapshot) + d.maxDowntime + 2*e.longestGap)
+		e.wait(e.longestTrail() + 2*d.scans.interval)
 		if e.violation != "" {
 			t.Fatal(e)
 		}
-		if !e.state.SafeCutoff.After(gone) {
-			t.Fatalf("the safe cutoff is still %s, but the message was gone at %s\n%s", e.state.SafeCutoff, gone, e)
+		if !e.row.Cutoff().After(gone) {
+			t.Fatalf("the cutoff is still %s, but the message was gone at %s\n%s", e.row.Cutoff(), gone, e)
 		}
 	})
 }
@@ -117,17 +117,9 @@ func TestRenewal_DetectsHarmInUndeclaredQueues(t *testing.T) {
 			func(d deployment) bool { return d.unreadable && d.namesQueues },
 			func(d *deployment) { d.skipQueue = "orders" },
 		},
-		"the cutoff passes a row while it is ignored": {
-			func(d deployment) bool { return d.unreadable && d.namesQueues },
-			alterScans(func(scan *redelivery.Scan) { scan.IgnoredAge = 0 }),
-		},
-		"one snapshot is trusted despite a second table": {
-			func(d deployment) bool { return d.secondTable && d.policy.OneSnapshot },
-			alterScans(func(scan *redelivery.Scan) { scan.Ignored = false }),
-		},
-		"maxAge is trusted despite a second table": {
-			func(d deployment) bool { return d.policy.Declared > 0 },
-			alterScans(func(scan *redelivery.Scan) { scan.ExceedsMaxAge = false }),
+		"a snapshot despite a second table": {
+			func(d deployment) bool { return d.secondTable && d.rule.SnapshotSpacing > 0 },
+			func(d *deployment) { d.alterScan = func(s *lease.Scan) { s.Sources = s.Sources[:1] } },
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -139,15 +131,5 @@ func TestRenewal_DetectsHarmInUndeclaredQueues(t *testing.T) {
 			}
 			t.Errorf("no episode found that %s", worse)
 		})
-	}
-}
-
-// alterScans returns a mutation that changes what each scan reports.
-func alterScans(alter func(*redelivery.Scan)) func(*deployment) {
-	return func(d *deployment) {
-		d.advance = func(p redelivery.RenewalPolicy, s redelivery.ScanState, scan redelivery.Scan) redelivery.ScanState {
-			alter(&scan)
-			return p.Advance(s, scan)
-		}
 	}
 }
