@@ -57,8 +57,7 @@ func healthyWorld(t *testing.T) *world {
 	t.Helper()
 	w := newWorld(t, ordinary).step()
 	w.startRun()
-	w.scannedAt(start)
-	w.endRun(v1alpha1.PruningRun{Result: v1alpha1.RunDone, Scan: &v1alpha1.ScanResult{}})
+	w.endRun(v1alpha1.PruningRun{Result: v1alpha1.RunDone, Scan: &v1alpha1.ScanResult{StartedAt: wholeSeconds(start)}})
 	w.advance(59 * time.Minute).step()
 	w.inbox.CreationTimestamp = metav1.NewTime(w.now.AddDate(0, 0, -120))
 	return w
@@ -100,7 +99,7 @@ func TestPrinterColumns_ShowEveryFault(t *testing.T) {
 			map[string]string{"READY": "True", "PRUNING": v1alpha1.ReasonRunFailed},
 		},
 		"no scan completes": {
-			endNextRun(v1alpha1.PruningRun{Result: v1alpha1.RunDone, Scan: &v1alpha1.ScanResult{Problem: "permission denied"}}),
+			endNextRun(v1alpha1.PruningRun{Result: v1alpha1.RunDone, Scan: &v1alpha1.ScanResult{StartedAt: wholeSeconds(start), Problem: "permission denied"}}),
 			map[string]string{"READY": "True", "RENEWAL": v1alpha1.ReasonRenewalIncomplete, "LAST-SCAN": "179m"},
 		},
 		"warning": {

@@ -40,11 +40,11 @@ func CheckResolvedSchema(inbox *v1alpha1.MessagingInbox, resolved string) *errcl
 		managed.Table, resolved)}
 }
 
-// updateSchema records the table's identity and plan. A missing table that held records is a loss.
+// updateSchema records the table's identity and plan. A missing table that had records is a loss.
 func (e *evaluation) updateSchema() {
 	schema := &e.facts.Database.Schema
 	if schema.WasMissing {
-		if e.heldRecords(e.History, e.earliest) {
+		if e.hadRecords(e.History, e.earliest) {
 			e.History = e.History.AfterDrop(e.clock, e.ProtectedAge())
 		}
 		e.endHarmlessLoss()

@@ -9,7 +9,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -26,47 +25,20 @@ func TestPeriod_PrecedesSymfonyUnlessRecordsAreRequired(t *testing.T) {
 	for name, test := range map[string]struct {
 		window      int
 		application string
-		change      func(*Resource)
 		pruneAfter  time.Duration
 	}{
-		"defaults":                {47, "168h", func(*Resource) {}, 162},
-		"long applicationPeriod":  {47, "365d", func(*Resource) {}, 8754},
-		"short applicationPeriod": {1, "8h", func(*Resource) {}, 6},
-		"window just within 168h": {168, "168h", func(*Resource) {}, 168},
-		"window beyond 168h":      {400, "720h", func(*Resource) {}, 714},
-		"window within the lead":  {717, "720h", func(*Resource) {}, 717},
-		"previous retention":      {47, "168h", func(r *Resource) { r.State.Previous = r.State.Previous.extended(165*hour, start) }, 165},
+		"defaults":                {47, "168h", 162},
+		"long applicationPeriod":  {47, "365d", 8754},
+		"short applicationPeriod": {1, "8h", 6},
+		"window just within 168h": {168, "168h", 168},
+		"window beyond 168h":      {400, "720h", 714},
+		"window within the lead":  {717, "720h", 717},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := withoutPeriod(t, test.window, test.application)
-			test.change(r)
-			must.Equal(t, retentionOf(r, start).Reason, v1alpha1.ReasonSucceeded)
+			must.Equal(t, conditionOf(&Decision{Resource: r}, v1alpha1.ConditionRetentionSafe).Reason, v1alpha1.ReasonSucceeded)
 			must.Equal(t, r.Status.Retention.PruneAfter.Duration, test.pruneAfter*hour)
 		})
-	}
-}
-
-func TestPruneAfter_IsLongestAgeWithOrWithoutPeriod(t *testing.T) {
-	const hour = time.Hour
-	for name, test := range map[string]struct {
-		edit func(*world)
-		want time.Duration
-	}{
-		"nothing longer": {func(*world) {}, 168},
-		"shorter lease":  {otherLease(100 * hour), 168},
-		"longer lease":   {otherLease(400 * hour), 400},
-		"leases unread": {func(w *world) {
-			otherLease(400 * hour)(w)
-			w.step().facts.Leases = LeaseFacts{ID: w.facts.Leases.ID}
-		}, 400},
-	} {
-		for period, least := range map[string]time.Duration{"": 194, "period: 168h,": 168} {
-			w := newWorld(t, "retention: {"+period+" applicationPeriod: 200h, marginPercent: 0}\n  "+
-				"transports: [{name: orders, type: redis, redelivery: {window: 1h}}]")
-			test.edit(w)
-			must.Equal(t, w.step().Status.Retention.PruneAfter.Duration, max(test.want, least)*hour, name, period)
-			must.Equal(t, w.MayDelete, true, name, period)
-		}
 	}
 }
 
@@ -106,32 +78,28 @@ func TestRetentionSafe_SaysThatSymfonyDeletesBeforeLongerPeriod(t *testing.T) {
 	}
 }
 
-func TestLeaseClaim_DoesNotGrowWithDefaultPeriod(t *testing.T) {
-	claim := func(maxAge, retention string) time.Duration {
-		spec := declared(t, withFailureQueue("type: doctrine, redelivery: {maxAge: "+maxAge+"}")+retention)
-		return claimOf(reconciled(spec)).Retention
+func TestKeep_DoesNotGrowWithDefaultPeriod(t *testing.T) {
+	keep := func(maxAge, retention string) time.Duration {
+		spec := withFailureQueue("type: doctrine, redelivery: {maxAge: "+maxAge+"}") + retention
+		return newWorld(t, spec).step().Renewal.Rule.Keep()
 	}
 	for _, maxAge := range []string{"3d", "20d", "300d"} {
-		must.Equal(t, claim(maxAge, year), claim(maxAge, ""), maxAge)
+		must.Equal(t, keep(maxAge, year), keep(maxAge, ""), maxAge)
 	}
-	must.Equal(t, claim("3d", year) > 72*time.Hour, true, "a maxAge within a week counts")
-	must.Equal(t, claim("300d", yearPruned), claim("300d", year))
+	must.Equal(t, keep("3d", year) > 72*time.Hour, true, "a maxAge within a week counts")
+	must.Equal(t, keep("300d", yearPruned), keep("300d", year))
 }
 
 func TestEvaluate_AddsAndRemovesPeriodWithoutWarningOrHold(t *testing.T) {
 	transports := withFailureQueue("type: doctrine, redelivery: {maxAge: 300d}")
-	trialSpec := declared(t, transports+year)
-	trial := claimOf(reconciled(trialSpec))
-	trial.Standalone = true
 
 	w := newWorld(t, transports+year)
-	w.facts.Leases.Current = leasesWith(trial, start)
-	scope := w.sample(true).Renewal.Scope
+	rule := w.sample(true).Renewal.Rule
 
 	w.advance(2 * time.Hour).change(transports + yearPruned)
 	must.EqualList(t, w.sample(true).warnings(), nil)
 	must.Equal(t, w.PruneAfter(), 720*time.Hour)
-	must.Equal(t, w.Renewal.Scope, scope, "a new scope would restart the hold")
+	must.Equal(t, w.Renewal.Rule, rule, "another rule would restart the marks")
 
 	w.advance(2 * time.Hour).change(transports + year)
 	must.EqualList(t, w.sample(true).warnings(), nil)
@@ -143,15 +111,8 @@ func TestDefaultSchedule_ToleratesOutageOverWeekend(t *testing.T) {
 	for _, workQueue := range []string{"doctrine", "amqp"} {
 		spec := declared(t, strings.Replace(withFailureQueue("type: doctrine"), "doctrine", workQueue, 1))
 		must.Equal(t, string(spec.Pruning.Schedule), DefaultSchedule)
-		policy, now := planRenewal(spec, 0, nil).Policy, start
-		var state redelivery.ScanState
-		for range 168 {
-			now = now.Add(time.Hour)
-			state = policy.Advance(state, redelivery.Scan{Start: now, End: now.Add(spec.Pruning.MaxDuration.Duration.Duration)})
-		}
 		// The outage begins just before a run, and the first run after it takes until the next tick.
-		tolerated := policy.Deadline(state, policy.ApplicationPeriod).Sub(now) - 2*time.Hour
+		tolerated := planRenewal(spec, 0, nil).Rule.MaxPause - 2*time.Hour
 		must.Equal(t, tolerated >= weekend, true, workQueue, tolerated)
-		must.Equal(t, len(state.Gaps), 0, "gaps between hourly runs")
 	}
 }

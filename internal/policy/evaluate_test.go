@@ -3,16 +3,13 @@ package policy
 import (
 	"encoding/json"
 	"reflect"
-	"strings"
 	"testing"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
-	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -37,10 +34,8 @@ func newWorld(t testing.TB, spec string) *world {
 	inbox := &v1alpha1.MessagingInbox{Spec: *declared(t, spec)}
 	inbox.Namespace, inbox.Name, inbox.Generation = "shop", "orders", 1
 	inbox.CreationTimestamp.Time = start.Add(-time.Hour)
-	leases := &lease.Set{Now: start}
 	return &world{t: t, inbox: inbox, now: start, facts: Facts{
 		Database: DatabaseFacts{Inspected: true, SchemaName: "public", Schema: SchemaFacts{Met: true, TableID: "a", Renewable: true}},
-		Leases:   LeaseFacts{ID: "0123456789", Found: leases, Current: leases},
 		Cluster:  &ClusterFacts{},
 	}}
 }
@@ -92,8 +87,16 @@ func (w *world) startRun() *ActiveRun {
 func (w *world) endRun(result v1alpha1.PruningRun) *world {
 	jobs := &w.facts.Cluster.Pruning
 	result.Job, result.CompletedAt.Time = jobs.Active.Job, w.now
-	jobs.Active, jobs.Ended, jobs.Sequence.Recorded = nil, []EndedRun{{Result: &result, MayHaveStarted: true}}, jobs.Sequence.Created
+	jobs.Active, jobs.Ended, jobs.Sequence.Recorded = nil, []EndedRun{{Result: &result}}, jobs.Sequence.Created
 	return w.step()
+}
+
+// scan starts and ends a run whose scan succeeds now.
+func (w *world) scan(scan v1alpha1.ScanResult) *world {
+	w.t.Helper()
+	w.step().startRun()
+	scan.StartedAt = wholeSeconds(w.now)
+	return w.endRun(v1alpha1.PruningRun{Result: v1alpha1.RunDone, Scan: &scan})
 }
 
 func (w *world) mustBe(conditionType string, status metav1.ConditionStatus, reason string, says ...string) {
@@ -183,14 +186,6 @@ func TestEvaluate_EndsLossOnlyIfQueuesAreEmpty(t *testing.T) {
 	must.EqualList(t, broker.sample(true).sample(false).warnings(), []string{v1alpha1.ReasonRecordsLost})
 }
 
-func TestEvaluate_ClaimsLossAfterItsWarningHasEnded(t *testing.T) {
-	w := newWorld(t, ordinary).sample(true)
-	w.facts.Records.QueuesEmpty = true
-	found := w.sample(false).facts.Records.Sample.Clock
-	must.EqualList(t, w.sample(true).warnings(), nil)
-	must.Equal(t, w.leaseClaim(w.Renewal).Lost.Equal(found.Truncate(time.Second)), true, "the claim has the loss")
-}
-
 func TestEvaluate_RecreatesDroppedTableOnlyAfterTheWindow(t *testing.T) {
 	w := newWorld(t, everyMinute).sample(true)
 	w.facts.Database.Schema, w.facts.Records.Sample = missingTable(), nil
@@ -205,66 +200,10 @@ func missingTable() SchemaFacts {
 	}
 }
 
-// leasesWith returns the leases of a table to which a claim was published at the given time.
-func leasesWith(claim lease.Claim, now time.Time) *lease.Set {
-	leases := &lease.Set{Now: now}
-	for _, write := range leases.Publish(claim) {
-		leases.Add(write.ID, now)
-	}
-	return leases
-}
-
-func TestEvaluate_InheritsLeaseThatItOverwrites(t *testing.T) {
-	w := newWorld(t, "transports: [{name: orders, type: custom}]") // unbounded
-	w.facts.Leases.Found = leasesWith(lease.Claim{ID: w.facts.Leases.ID, Transports: []string{"orders"}, Retention: 500 * time.Hour}, start)
-	w.facts.Leases.Current = w.facts.Leases.Found
-	w.facts.Leases.Current = leasesWith(*Evaluate(w.inbox, &w.facts, start).PublishLease, start)
-	must.Equal(t, w.step().State.Previous.Required, 500*time.Hour)
-}
-
-func TestEvaluate_KeepsPreviousRetentionUntilBothClocksAgree(t *testing.T) {
-	const short = everyMinute + "retention: {period: 48h}"
-	w := newWorld(t, everyMinute+"redelivery: {maxDowntime: 100h}").sample(true)
-	required := redelivery.RoundUp(*w.State.Required)
-	must.Equal(t, w.change(short).PruneAfter(), required)
-	must.EqualList(t, w.warnings(), []string{v1alpha1.ReasonPreviousRetention})
-	must.Equal(t, w.advance(required).PruneAfter(), required)
-
-	w.facts.Database.ClockAhead = 1000 * time.Hour
-	must.Equal(t, w.step().PruneAfter(), required, "the database's clock is ahead")
-	w.facts.Database.ClockAhead = -time.Hour
-	must.Equal(t, w.advance(time.Hour).PruneAfter(), required, "the manager's clock is ahead")
-	must.Equal(t, w.advance(time.Second).PruneAfter(), 48*time.Hour)
-}
-
-func TestEvaluate_WarnsIfWindowGrowsPastDeletedRecords(t *testing.T) {
-	const grown = everyMinute + "retention: {period: 1000h, applicationPeriod: Never}\n  redelivery: {maxDowntime: 700h}"
-	for name, test := range map[string]struct {
-		application string
-		deleted     int64
-		want        []string
-	}{
-		"by a run":   {"Never", 3, []string{v1alpha1.ReasonWindowGrew}},
-		"by Symfony": {"168h", 0, []string{v1alpha1.ReasonWindowGrew}},
-		"by nobody":  {"Never", 0, nil},
-	} {
-		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, everyMinute+"retention: {period: 168h, applicationPeriod: "+test.application+"}").sample(true)
-			w.startRun()
-			w.endRun(v1alpha1.PruningRun{Result: v1alpha1.RunDone, RowsDeleted: test.deleted, Cutoff: hoursAgo(168)})
-			must.EqualList(t, w.change(grown).warnings(), test.want)
-			if test.want != nil {
-				must.EqualList(t, w.annotate(v1alpha1.AcknowledgeAnnotation, w.Status.Warnings[0].ID).warnings(), nil)
-			}
-		})
-	}
-}
-
 func TestEvaluate_ReportsRenewalThatCannotRun(t *testing.T) {
 	w := newWorld(t, ordinary).step()
 	w.startRun()
-	scan := &v1alpha1.ScanResult{Queues: []v1alpha1.ScannedQueue{{Source: "messenger_messages"}}}
-	w.scannedAt(start)
+	scan := &v1alpha1.ScanResult{StartedAt: wholeSeconds(start), Queues: []v1alpha1.ScannedQueue{{Source: "messenger_messages"}}}
 	w.endRun(v1alpha1.PruningRun{Result: v1alpha1.RunDone, Scan: scan})
 	w.mustBe(v1alpha1.ConditionRecordsRenewed, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
 
@@ -273,7 +212,6 @@ func TestEvaluate_ReportsRenewalThatCannotRun(t *testing.T) {
 	w.change(ordinary+"suspend: true").mustBe(v1alpha1.ConditionRecordsRenewed, metav1.ConditionUnknown, v1alpha1.ReasonSuspended)
 }
 
-// Scans may have completed, but the lease cannot be read.
 func TestEvaluate_DoesNotDenyScansWhileDatabaseIsUnreachable(t *testing.T) {
 	w := newWorld(t, ordinary)
 	unreachable(w)
@@ -287,14 +225,4 @@ func BenchmarkEvaluate(b *testing.B) {
 	for b.Loop() {
 		Evaluate(w.inbox, &w.facts, w.now)
 	}
-}
-
-func TestEvaluate_ShowsNoNameOfOtherLease(t *testing.T) {
-	w := newWorld(t, ordinary)
-	claim := lease.Claim{ID: "abcdef0123", Transports: []string{"orders", "payroll"}, Retention: 500 * time.Hour, Scope: "queues"}
-	w.facts.Leases.Current = leasesWith(claim, start.Add(-48*time.Hour))
-	w.facts.Leases.Current.Now = start
-	status := string(must.Get(json.Marshal(w.step().Status)).Or(t))
-	must.Contain(t, status, "Lease abcdef0123 of another")
-	must.Equal(t, strings.Contains(status, "payroll"), false, status)
 }

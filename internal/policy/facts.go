@@ -25,13 +25,14 @@ type Facts struct {
 	Scan *v1alpha1.ScanResult
 }
 
-// Unread returns the failed queries of the table's transport names.
+// Unread returns the failed query of the table's transport names.
 func (f *Facts) Unread() []errclass.Failure {
 	failure := f.Records.TransportsFailure
 	if failure == nil {
 		return nil
 	}
-	return []errclass.Failure{{Class: failure.Class, Reason: failure.Reason, Message: "Cannot read the table's transport names: " + failure.Message}}
+	message := "Cannot read the table's transport names: " + failure.Message
+	return []errclass.Failure{{Class: failure.Class, Reason: failure.Reason, Message: message}}
 }
 
 // DatabaseFacts describes the connection and the table.

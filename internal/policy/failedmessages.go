@@ -70,15 +70,16 @@ func (r *Resource) renewalOverdue(f warningEvidence) *v1alpha1.Warning {
 		return &v1alpha1.Warning{
 			Reason: v1alpha1.ReasonRenewalOverdue, ID: id,
 			Message: fmt.Sprintf("Renewal resumed late, at %s. Symfony may have deleted records of failed messages by then, "+
-				"so a retry can handle a message twice. %s", instantText(status.LastLateScan.Time), r.untilDrained(id)),
+				"so a retry can handle a message twice. %s %s",
+				instantText(status.LastLateScan.Time), checkBeforeRetry, r.untilDrained(id)),
 		}
 	}
 	return nil
 }
 
-// untilDrained ends the message of a warning that lasts while failed messages wait.
+// untilDrained says when a warning ends that lasts while failed messages wait.
 func (r *Resource) untilDrained(id string) string {
-	return checkBeforeRetry + " The warning ends when the failure queues are empty, including delayed retries." +
+	return "The warning ends when the failure queues are empty, including delayed retries." +
 		r.offerAcknowledge(" To end it sooner, run: %s", id)
 }
 
@@ -105,8 +106,7 @@ func (e *evaluation) updateFirstScan() {
 	if !e.State.FirstScan.IsZero() || e.successfulScan() == nil {
 		return
 	}
-	// A manifest has no stored state, so the CLI cannot know whether the last scan was the first.
-	if renewal := e.Status.Renewal; !e.facts.Standalone && renewal != nil && renewal.LastScan != nil {
+	if renewal := e.Status.Renewal; renewal != nil && renewal.LastScan != nil {
 		e.State.FirstScan = renewal.LastScan.UTC()
 	}
 	if e.foundOldMessages() {
@@ -126,9 +126,13 @@ func (e *evaluation) successfulScan() *v1alpha1.ScanResult {
 // renewal began.
 func (e *evaluation) foundOldMessages() bool {
 	scan := e.successfulScan()
+	if scan == nil || e.facts.Standalone { // A check cannot tell when renewal began.
+		return false
+	}
+	renewalStart := cmp.Or(e.State.FirstScan, e.clock)
 	// A longer applicationPeriod is usually set together with the installation.
 	collectedAfter := min(e.Spec.Retention.ApplicationPeriod.Duration(), redelivery.DefaultInboxRetention)
-	return scan != nil && !e.facts.Standalone && foundMessageBefore(scan, cmp.Or(e.State.FirstScan, e.clock).Add(-collectedAfter))
+	return foundMessageBefore(scan, renewalStart.Add(-collectedAfter))
 }
 
 // scanFailed reports whether a scan has a problem other than unreadable messages, which have their own

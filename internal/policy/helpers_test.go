@@ -9,7 +9,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/manifest"
 	"github.com/messaginginbox/operator/test/support/manifests"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -52,15 +51,4 @@ func mustBeBrief(t *testing.T, condition metav1.Condition) {
 
 func conditionOf(d *Decision, conditionType string) metav1.Condition {
 	return *cmp.Or(meta.FindStatusCondition(d.Status.Conditions, conditionType), &metav1.Condition{Type: conditionType})
-}
-
-// retentionOf sets the pruneAfter of a resource whose state a test has prepared, and returns its RetentionSafe.
-func retentionOf(r *Resource, now time.Time) metav1.Condition {
-	e := &evaluation{Decision: Decision{Resource: r, earliest: now}, facts: &Facts{}}
-	e.updateOtherLeases()
-	return e.retentionSafe()
-}
-
-func claimOf(r *Resource) lease.Claim {
-	return r.leaseClaim(planRenewal(&r.Spec, 0, nil))
 }

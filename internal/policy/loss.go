@@ -43,16 +43,18 @@ func (r *Resource) recordsLost(f warningEvidence) *v1alpha1.Warning {
 	loss := f.History.Lost
 	warning := &v1alpha1.Warning{Reason: v1alpha1.ReasonRecordsLost, ID: loss.ID, Critical: true, Until: r.lossUntil(f)}
 	const restore = "Unless this was intended, pause the workers and restore the records from a backup."
+	const audit = "After a loss or a restore, only the verdict handled of inbox audit --list is an answer."
 	var risk string
 	switch until := warning.Until; {
 	case until == nil:
-		risk = "These messages can be handled twice. " + restore
+		risk = "These messages can be handled twice. " + restore + " " + audit
 	case f.Now.Before(until.Time):
-		risk = fmt.Sprintf("These messages can be handled twice until %s. %s", instantText(until.Time), restore)
+		risk = fmt.Sprintf("These messages can be handled twice until %s. %s %s", instantText(until.Time), restore, audit)
 	case Renews(&r.Spec, r.State.QueueTables) && failedMessagesMayWait(&r.Spec, f.Scan):
 		warning.Critical = false
 		warning.Until = nil
-		risk = "Some of these messages may wait in a failure queue, and a retry would handle them twice. " + r.untilDrained(loss.ID)
+		risk = "Some of these messages may wait in a failure queue, and a retry would handle them twice. " +
+			audit + " " + r.untilDrained(loss.ID)
 	default:
 		return nil
 	}
@@ -84,12 +86,13 @@ func (r *Resource) endLoss(history *lossdetect.History) *lossdetect.History {
 	return r.State.History
 }
 
-// soleQueueTable returns a transport of the Doctrine table that holds every message that can be
+// soleQueueTable returns a transport of the Doctrine table that contains every message that can be
 // redelivered, or nil if a message can be elsewhere. While that table is empty, a loss affects no
 // message.
 func (r *Resource) soleQueueTable() *v1alpha1.Transport {
-	shared := len(cmp.Or(r.Status.Table, &v1alpha1.TableStatus{}).UncoveredTransports) > 0
-	if shared || r.State.QueueTables > 1 || r.State.Required == nil || !inOneTable(&r.Spec) {
+	hasUncovered := len(cmp.Or(r.Status.Table, &v1alpha1.TableStatus{}).UncoveredTransports) > 0
+	hasOneQueueTable := r.State.QueueTables <= 1 && inOneTable(&r.Spec)
+	if hasUncovered || !hasOneQueueTable || r.State.Required == nil {
 		return nil
 	}
 	transport := ScannedTransports(&r.Spec)[0]
@@ -99,17 +102,21 @@ func (r *Resource) soleQueueTable() *v1alpha1.Transport {
 	return transport
 }
 
-// heldRecords reports whether the table, when last sampled, held protected records that have not
+// usualLeaseRows is how many of a table's rows are assumed to be lease rows if only their number is known.
+// A changed manifest leaves its earlier row for a week.
+const usualLeaseRows = 10
+
+// hadRecords reports whether the table, when last sampled, had protected records that have not
 // expired since. After a pause, they stand for the newer records that no sample has seen.
-func (r *Resource) heldRecords(history *lossdetect.History, now time.Time) bool {
+func (r *Resource) hadRecords(history *lossdetect.History, now time.Time) bool {
 	switch protected := r.ProtectedAge(); {
 	case history == nil || protected <= 0:
 		return false
 	case r.State.NewestRecord != nil:
 		newest := r.State.NewestRecord.Time
 		return history.Last.Clock.Sub(newest) < protected && now.Sub(newest) < r.cappedLifetime()
-	default:
-		return false
+	default: // The table is empty, or lacks the index that gives the ages.
+		return history.Last.Live > usualLeaseRows && now.Sub(history.Last.Clock) < protected
 	}
 }
 

@@ -8,7 +8,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 	"github.com/messaginginbox/operator/test/support/must"
 )
@@ -63,16 +62,6 @@ func TestRecordsLost_LastsWhileFailedMessagesWait(t *testing.T) {
 	}
 }
 
-func TestRecordsLost_LastsForPreviousRetention(t *testing.T) {
-	r, now := reconciled(declared(t, doctrineOnly)), start.Add(300*time.Hour)
-	facts := warningEvidence{
-		History: (&lossdetect.History{}).AfterDrop(start, time.Hour), Scan: scanned(r, now), Now: now,
-	}
-	r.State.Previous = &PreviousRetention{Required: 301 * time.Hour}
-	must.Equal(t, warningsOf(r, facts), "RecordsLost critical, PreviousRetention")
-	must.Contain(t, r.refuseNewTable(facts), "not recreated")
-}
-
 func TestAcknowledge_EndsOnlyTheNamedLoss(t *testing.T) {
 	r, history := evaluated(t, 100, 168), &lossdetect.History{Lost: &someLoss}
 	must.Equal(t, acknowledge(r, someLoss.ID, history), history, "not shown yet")
@@ -97,9 +86,6 @@ func TestSoleQueueTable_OnlyIfNoMessageCanBeElsewhere(t *testing.T) {
 			r.Spec.Transports[0].Redelivery = &v1alpha1.TransportRedelivery{ReplayWindow: r.Spec.Redelivery.MaxDowntime}
 		},
 		"unbounded window": func(r *Resource) { r.State.Required = nil },
-		"earlier spec":     func(r *Resource) { r.State.Previous = &PreviousRetention{} },
-		"lost state":       func(r *Resource) { r.State.Reset = &Reset{} },
-		"other resource":   func(r *Resource) { r.Status.Retention.OtherLeases = []v1alpha1.Lease{{}} },
 		"undeclared transport": func(r *Resource) {
 			r.Status.Table = &v1alpha1.TableStatus{UncoveredTransports: []v1alpha1.UncoveredTransport{{}}}
 		},
@@ -129,7 +115,7 @@ func TestRecordsLost_AfterPauseDoesNotFollowDefaultPeriod(t *testing.T) {
 			lastSample := *w.facts.Records.Sample
 			w.now = w.now.Add(test.pause)
 			if test.before == test.after {
-				must.Equal(t, w.heldRecords(w.History, w.now), test.lost, "a DROP is a loss")
+				must.Equal(t, w.hadRecords(w.History, w.now), test.lost, "a DROP is a loss")
 			}
 
 			w.facts.Records.Sample = &lossdetect.Sample{
@@ -149,24 +135,24 @@ func TestProtectedAge_OfUnboundedWindowDoesNotFollowDefaultPeriod(t *testing.T) 
 	must.Equal(t, reconciled(spec).ProtectedAge(), 168*time.Hour)
 }
 
-func TestHeldRecords_CountsOnlyRequiredRecords(t *testing.T) {
+func TestHadRecords_CountsOnlyRequiredRecords(t *testing.T) {
 	for name, test := range map[string]struct {
 		newest, sampled *metav1.Time
 		rows            int64
-		held            bool
+		had             bool
 	}{
-		"protected record":         {hoursAgo(99), hoursAgo(1), 5, true},
-		"only old records":         {hoursAgo(101), hoursAgo(1), 5, false},
-		"after a pause":            {hoursAgo(150), hoursAgo(149), 5, true},
-		"expired in the pause":     {hoursAgo(168), hoursAgo(167), 5, false},
-		"unknown ages":             {nil, hoursAgo(1), 5, true},
-		"unknown ages, old sample": {nil, hoursAgo(101), 5, false},
-		"only a lease":             {nil, hoursAgo(1), 1, false},
+		"protected record":         {hoursAgo(99), hoursAgo(1), 50, true},
+		"only old records":         {hoursAgo(101), hoursAgo(1), 50, false},
+		"after a pause":            {hoursAgo(150), hoursAgo(149), 50, true},
+		"expired in the pause":     {hoursAgo(168), hoursAgo(167), 50, false},
+		"unknown ages":             {nil, hoursAgo(1), 50, true},
+		"unknown ages, old sample": {nil, hoursAgo(101), 50, false},
+		"only lease rows":          {nil, hoursAgo(1), 3, false},
 	} {
 		r := evaluated(t, 100, 168)
 		r.State.NewestRecord = test.newest
-		last := lossdetect.Counters{Clock: test.sampled.Time, Live: test.rows, Leases: 1}
-		must.Equal(t, r.heldRecords(&lossdetect.History{Last: last}, start), test.held, name)
+		last := lossdetect.Counters{Clock: test.sampled.Time, Live: test.rows}
+		must.Equal(t, r.hadRecords(&lossdetect.History{Last: last}, start), test.had, name)
 	}
 }
 
@@ -176,8 +162,6 @@ func TestRefuseNewTable_UntilTheLossEnds(t *testing.T) {
 		"lost-20260504-120000")
 	must.Equal(t, r.refuseNewTable(warningEvidence{History: dropped, Now: start.Add(100 * time.Hour)}), "")
 	must.Contain(t, evaluated(t, 0, 168).refuseNewTable(warningEvidence{History: dropped, Now: start.Add(9999 * time.Hour)}), "not recreated")
-	r.State.Reset = &Reset{ID: "reset-1"}
-	must.Contain(t, r.refuseNewTable(warningEvidence{History: nil, Now: start}), "cannot tell whether the table held records")
 }
 
 func TestProtectedAge_IsShorterOfRequiredAndEffective(t *testing.T) {
@@ -201,84 +185,14 @@ func TestForeignPurge_IsCriticalOnlyForRequiredRecords(t *testing.T) {
 	must.Contain(t, r.Status.Warnings[0].Message, `transport "orders"`, "after 168h5m or less", "336h", "spec.retention.applicationPeriod")
 
 	spec := declared(t, "retention: {period: 720h, applicationPeriod: Never}\n  "+doctrineOnly)
-	must.Equal(t, planRenewal(spec, 0, facts.History).Policy.ApplicationPeriod, age,
-		"the deadline follows the observed age")
+	rule := planRenewal(spec, 0, facts.History).Rule
+	must.Equal(t, rule.MaxPause, age-rule.Required, "the deadline follows the observed age")
 }
 
 // agesOf returns the ages of a table whose oldest record belongs to "orders".
 func agesOf(oldest time.Time) lossdetect.Ages {
 	record := lossdetect.Canary{Key: lossdetect.Key{Transport: "orders", ID: "1"}, Handled: oldest}
 	return lossdetect.Ages{Known: true, Oldest: &oldest, OldestRecords: []lossdetect.Canary{record}}
-}
-
-func TestForeignPurge_ExcusesWhatAnotherResourceMayPrune(t *testing.T) {
-	for name, test := range map[string]struct {
-		shared bool
-		age    time.Duration
-		want   []string
-	}{
-		"no other lease": {false, 100 * time.Hour, []string{v1alpha1.ReasonForeignPurge}},
-		"not required":   {true, 100 * time.Hour, nil},
-		"required":       {true, 10 * time.Hour, []string{v1alpha1.ReasonForeignPurge}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, everyMinute)
-			if test.shared {
-				otherLease(time.Hour)(w)
-			}
-			for _, age := range []time.Duration{test.age, time.Hour} {
-				w.facts.Records.Sample = &lossdetect.Sample{
-					Counters: lossdetect.Counters{Clock: w.now, Table: 1},
-					Ages:     agesOf(w.now.Add(-age)),
-					Check:    lossdetect.CanaryCheck{Known: true, OldestGone: []string{"orders"}},
-				}
-				w.step()
-			}
-			must.EqualList(t, w.warnings(), test.want)
-		})
-	}
-}
-
-func TestForeignPurge_IsNotExcusedByFormerWriter(t *testing.T) {
-	former := lease.Claim{ID: "abcdef0123", Transports: []string{"orders"}, Retention: time.Hour}
-	purge := []string{v1alpha1.ReasonForeignPurge}
-	for name, test := range map[string]struct {
-		written, previousSample time.Duration // how long before the second sample
-		unread                  bool
-		want                    []string
-	}{
-		"written in the last 25 hours":      {25 * time.Hour, time.Minute, false, nil},
-		"written earlier":                   {25*time.Hour + 2*time.Minute, time.Minute, false, purge},
-		"written since the previous sample": {30 * time.Hour, 31 * time.Hour, false, nil},
-		"written a day before that sample":  {46 * time.Hour, 20 * time.Hour, false, purge},
-		"leases not read":                   {32 * time.Hour, time.Minute, true, nil},
-	} {
-		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, everyMinute)
-			end := start.Add(test.previousSample)
-			written := end.Add(-test.written)
-			sample := func(now time.Time, oldestAge time.Duration) {
-				w.now = now
-				if !now.Before(written) {
-					w.facts.Leases.Current = leasesWith(former, written)
-					w.facts.Leases.Current.Now = now
-				}
-				if test.unread && now.Equal(end) {
-					w.facts.Leases = LeaseFacts{ID: w.facts.Leases.ID}
-				}
-				w.facts.Records.Sample = &lossdetect.Sample{
-					Counters: lossdetect.Counters{Clock: now, Table: 1},
-					Ages:     agesOf(end.Add(-oldestAge)),
-					Check:    lossdetect.CanaryCheck{Known: true, OldestGone: []string{"orders"}},
-				}
-				w.step()
-			}
-			sample(start, 73*time.Hour)
-			sample(end, 72*time.Hour)
-			must.EqualList(t, w.warnings(), test.want)
-			must.Equal(t, w.sharesTable(), true, "the lease still counts otherwise")
-		})
-	}
 }
 
 // collect adds a sample in which the records of "orders" that have reached the given age are gone. Symfony
@@ -321,4 +235,46 @@ func TestForeignPurge_NamesAgeThatEndsWarning(t *testing.T) {
 		warning := evaluated(t, 100, 168).foreignPurge(&lossdetect.History{EarlyPurge: &lossdetect.EarlyPurge{Age: age}})
 		must.Contain(t, warning.Message, "should last 168h", "ends once records reach an age of "+want+".")
 	}
+}
+
+func TestForeignPurge_ReportsShorterPeriodOfAnotherManifest(t *testing.T) {
+	for age, critical := range map[time.Duration]bool{100 * time.Hour: false, 10 * time.Hour: true} {
+		w := newWorld(t, everyMinute)
+		for _, oldest := range []time.Duration{age, time.Hour} {
+			w.facts.Records.Sample = &lossdetect.Sample{
+				Counters: lossdetect.Counters{Clock: w.now, Table: 1},
+				Ages:     agesOf(w.now.Add(-oldest)),
+				Check:    lossdetect.CanaryCheck{Known: true, OldestGone: []string{"orders"}},
+			}
+			w.step()
+		}
+		must.EqualList(t, w.warnings(), []string{v1alpha1.ReasonForeignPurge})
+		must.Equal(t, w.Status.Warnings[0].Critical, critical, age)
+	}
+}
+
+func TestRecordsLost_TrustsOnlyVerdictHandled(t *testing.T) {
+	const advice = "After a loss or a restore, only the verdict handled"
+	w := newWorld(t, ordinary).sample(true).sample(false)
+	w.mustBe(v1alpha1.ConditionRecordsProtected, metav1.ConditionFalse, v1alpha1.ReasonRecordsLost, "twice until", advice)
+
+	w.facts.Records.Sample = nil
+	w.advance(100*time.Hour).mustBe(v1alpha1.ConditionRecordsProtected, metav1.ConditionFalse, v1alpha1.ReasonRecordsLost,
+		"may wait in a failure queue", advice)
+}
+
+func TestEvaluate_RecreatesDroppedTableThatHadOnlyLeaseRows(t *testing.T) {
+	w := newWorld(t, everyMinute)
+	w.facts.Records.Sample = &lossdetect.Sample{
+		Counters: lossdetect.Counters{Clock: w.now, Table: 1, Rows: 2, Live: 2},
+		Ages:     lossdetect.Ages{Known: true},
+		Check:    lossdetect.CanaryCheck{Known: true},
+	}
+	must.Equal(t, NothingRecorded(&w.step().Status), true, "nothing is recorded")
+	must.Equal(t, w.Status.Table.Rows, 0)
+
+	w.facts.Database.Schema = missingTable()
+	w.facts.Records.Sample = nil
+	must.Equal(t, w.step().MayMigrate, true)
+	must.EqualList(t, w.warnings(), nil)
 }

@@ -14,8 +14,8 @@ var deletionGates = []string{
 // mayDelete reports whether a new run may delete records. A deleted record cannot be restored, so any
 // doubt about a needed record forbids it.
 //
-// A permitted run deletes only records that are older than both Resource.PruneAfter and the
-// safe cutoff of the queue scans. It checks the table, the clock and the leases again.
+// A permitted run deletes only records that are older than Resource.PruneAfter, and that the lease
+// rows no longer keep. It checks the table and the clock again.
 func (e *evaluation) mayDelete() bool { return !e.Spec.Pruning.Suspend && e.mayDryRun() }
 
 // mayDryRun reports whether a run may count the records that it would delete. It ignores

@@ -10,7 +10,6 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/errclass"
-	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -31,17 +30,9 @@ func (w *world) answers() string {
 
 func unreachable(w *world) {
 	w.facts.Database = DatabaseFacts{Inspected: true, Connection: &errclass.Failure{Reason: v1alpha1.ReasonUnreachable}}
-	w.facts.Leases = LeaseFacts{ID: w.facts.Leases.ID}
 }
 
 func loseState(w *world) { w.step().inbox.Status.WorkingState = "damaged" }
-
-// otherLease adds the lease of another resource on the transport orders.
-func otherLease(retention time.Duration) func(*world) {
-	return func(w *world) {
-		w.facts.Leases.Current = leasesWith(lease.Claim{ID: "abcdef0123", Transports: []string{"orders"}, Retention: retention}, w.now)
-	}
-}
 
 func withRole(role RoleFacts) func(*world) {
 	role.Denied = cmp.Or(role.Denied, &errclass.Failure{Class: errclass.WaitingOnUser, Reason: v1alpha1.ReasonPermissionDenied})
@@ -73,16 +64,11 @@ func TestEvaluate_DoubtStopsOnlyWhatItMakesUnsafe(t *testing.T) {
 		"missing index": {"", func(w *world) {
 			w.facts.Database.Schema.DeletionBlocker = &errclass.Failure{Class: errclass.Transient, Message: "no index"}
 		}, "renew ready", "SchemaMismatch"},
-		"Jobs not read":        {"", func(w *world) { w.facts.Cluster = nil }, "renew ready", ""},
-		"unbounded lease":      {"", otherLease(lease.Unbounded), "renew ready", "LeaseUnbounded"},
-		"longer lease":         {"", otherLease(440 * time.Hour), "renew delete ready", ""},
-		"longer lease, period": {"retention: {period: 168h}", otherLease(440 * time.Hour), "renew delete ready", ""},
-		"unreadable lease":     {"", func(w *world) { w.facts.Leases.Current.Add("newer format", start) }, "renew ready", "LeaseUnreadable"},
-		"unwritable lease":     {"", func(w *world) { w.facts.Leases.WriteFailure = "denied" }, "renew delete ready", ""},
-		"unreadable status":    {"", loseState, "renew ready", "StatusUnreadable"},
-		"lost records":         {"", func(w *world) { w.sample(true).sample(false) }, "renew delete ready", ""},
-		"role without DELETE":  {"", withRole(RoleFacts{MayRenew: true}), "renew ready", "PermissionDenied"},
-		"role without UPDATE":  {"", withRole(RoleFacts{}), "ready", "PermissionDenied"},
+		"Jobs not read":       {"", func(w *world) { w.facts.Cluster = nil }, "renew ready", ""},
+		"unreadable status":   {"", loseState, "renew delete ready", ""},
+		"lost records":        {"", func(w *world) { w.sample(true).sample(false) }, "renew delete ready", ""},
+		"role without DELETE": {"", withRole(RoleFacts{MayRenew: true}), "renew ready", "PermissionDenied"},
+		"role without UPDATE": {"", withRole(RoleFacts{}), "ready", "PermissionDenied"},
 		"handler elsewhere": {"", func(w *world) {
 			w.inbox.Spec.Database.HandlerSecretRefs = []v1alpha1.SecretKeyReference{{Name: "handler"}}
 			w.facts.Handlers = []HandlerFacts{{Verdict: ConnectionVerdict{Reason: v1alpha1.ReasonDatabaseMismatch}}}
@@ -103,7 +89,7 @@ func TestEvaluate_DoubtStopsOnlyWhatItMakesUnsafe(t *testing.T) {
 func TestEvaluate_PermitsNothingWithoutFacts(t *testing.T) {
 	w := newWorld(t, ordinary).step()
 	d := Evaluate(w.inbox, &Facts{}, start)
-	must.Equal(t, d.MayRenew || d.MayDelete || d.MayMigrate || d.StartRun != nil || d.PublishLease != nil, false)
+	must.Equal(t, d.MayRenew || d.MayDelete || d.MayMigrate || d.StartRun != nil, false)
 }
 
 func TestEvaluate_RequiresSafeRetention(t *testing.T) {
@@ -149,11 +135,9 @@ func TestEvaluate_StopsOnlyUnsafeRun(t *testing.T) {
 		"new image for pending pod": {active(func(run *ActiveRun) { run.Outdated, run.NotStarted = true, "no image" }), true, true},
 		"wrong database":            {withRole(RoleFacts{WrongDatabase: true}), true, true},
 
-		"unsafe retention":                {func(w *world) { w.inbox.Spec.Retention.ApplicationPeriod = "1h" }, true, false},
-		"unreadable status":               {loseState, true, false},
-		"unbounded lease":                 {otherLease(lease.Unbounded), true, false},
-		"lease within the default period": {otherLease(162 * time.Hour), false, false},
-		"lease beyond the default period": {otherLease(163 * time.Hour), true, false},
+		"unsafe retention":  {func(w *world) { w.inbox.Spec.Retention.ApplicationPeriod = "1h" }, true, false},
+		"unreadable status": {loseState, false, false},
+		"longer retention":  {active(func(run *ActiveRun) { run.Retention -= time.Hour }), true, false},
 	} {
 		for renewOnly, want := range map[bool]bool{false: test.stopsRun, true: test.stopsRenewal} {
 			w := newWorld(t, ordinary)
@@ -176,7 +160,6 @@ func TestEvaluate_MigratesOnlyAsTheSpecPermits(t *testing.T) {
 		"approved plan": {func(w *world) { w.inbox.Spec.Schema = v1alpha1.SchemaSpec{Policy: "Plan", ApprovedPlan: "sha256:1"} }, true},
 		"another plan":  {func(w *world) { w.inbox.Spec.Schema = v1alpha1.SchemaSpec{Policy: "Plan", ApprovedPlan: "sha256:2"} }, false},
 		"failure":       {func(w *world) { w.facts.Database.Schema.Failure = &errclass.Failure{} }, false},
-		"unknown past":  {loseState, false},
 	} {
 		w := newWorld(t, ordinary)
 		w.facts.Database.Schema = missingTable()

@@ -23,6 +23,14 @@ func TestPruningHealthy_ReportsLastRun(t *testing.T) {
 			v1alpha1.PruningRun{Result: v1alpha1.RunDone, RowsDeleted: 5}, metav1.ConditionTrue,
 			v1alpha1.ReasonSucceeded, "Job a deleted 5 expired records.",
 		},
+		"on hold": {
+			v1alpha1.PruningRun{Result: v1alpha1.RunDone, HoldUntil: hoursAgo(-1), Message: "on hold"}, metav1.ConditionTrue,
+			v1alpha1.ReasonSucceeded, "Job a: on hold",
+		},
+		"kept by another row": {
+			v1alpha1.PruningRun{Result: v1alpha1.RunDone, LastingHold: true, Message: "kept"}, metav1.ConditionTrue,
+			v1alpha1.ReasonSucceeded, "Job a: kept",
+		},
 		"with work left": {
 			v1alpha1.PruningRun{Result: v1alpha1.RunTimeLimit, RowsDeleted: 5, Message: "a replica lagged"}, metav1.ConditionTrue,
 			v1alpha1.ReasonRunIncomplete, "did not finish. a replica lagged",
@@ -44,13 +52,6 @@ func TestPruningHealthy_ReportsLastRun(t *testing.T) {
 			mustBe(t, pruningHealthy(spec, pruningState{LastRun: &test.run}), test.status, test.reason, test.says)
 		})
 	}
-}
-
-func TestPruningHealthy_NamesLeaseThatHoldsDeletion(t *testing.T) {
-	spec := declared(t, "transports: [{name: orders, type: amqp}]")
-	facts := pruningState{LastRun: &v1alpha1.PruningRun{Result: v1alpha1.RunDone}, HeldBy: "0123456789"}
-	mustBe(t, pruningHealthy(spec, facts), metav1.ConditionTrue, v1alpha1.ReasonSucceeded,
-		"lease 0123456789", v1alpha1.ReasonAbandonedLease)
 }
 
 func TestPruningHealthy_IgnoresOnlySuccessfulRenewalRun(t *testing.T) {

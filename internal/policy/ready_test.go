@@ -44,7 +44,6 @@ func TestSummarize_FollowsKstatus(t *testing.T) {
 		"PruningHealthy False RunFailed":         ready,
 		"PruningHealthy False RunNotStarted":     ready,
 		"PruningHealthy False DatabaseMismatch":  ready,
-		"PruningHealthy False LeaseUnbounded":    ready,
 		"PruningHealthy Unknown Suspended":       ready,
 		"PruningHealthy Unknown Pending":         ready,
 		"PruningHealthy False InvalidSpec":       "False InvalidSpec Stalled",

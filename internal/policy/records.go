@@ -134,10 +134,10 @@ func (r *Resource) KnownTransports() []string {
 	return append(CoveredTransports(&r.Spec), v1alpha1.ReservedTransportNames()...)
 }
 
-// uncoveredTransports updates the list of transports that have records but that no resource covers.
-// known is the result of KnownTransports, and leases are those of other resources. A sample may miss
-// records, so a name stays listed until a complete sample lacks it or it has not been seen for
-// longer than the retention. If there are too many names, idle transports are dropped first.
+// uncoveredTransports updates the list of transports that have records but that the resource does not cover.
+// known is the result of KnownTransports. A sample may miss records, so a name stays listed until a
+// complete sample lacks it or it has not been seen for longer than the retention.
+// If there are too many names, idle transports are dropped first.
 func uncoveredTransports(
 	before []v1alpha1.UncoveredTransport, found TransportSample, known []string,
 	retention time.Duration, now time.Time,

@@ -10,7 +10,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -101,45 +100,39 @@ func TestCoverage_FindsTransportsWithoutWindow(t *testing.T) {
 		return []v1alpha1.UncoveredTransport{{Name: "audit", LastSeen: metav1.NewTime(now.Add(-d))}}
 	}
 	spec := declared(t, "transports: [{name: orders, type: amqp}, {name: failed, type: doctrine, inbox: false}]")
-	leases := lease.Verdict{Others: []lease.Lease{{Transport: lease.RowName("mail")}}}
 	for name, test := range map[string]struct {
 		before []v1alpha1.UncoveredTransport
 		found  TransportSample
-		leases lease.Verdict
 		want   string
 	}{
-		"nothing was found":         {nil, TransportSample{}, leases, ""},
-		"undeclared":                {nil, TransportSample{Others: []string{"audit"}}, leases, "audit 0s"},
-		"declared without an inbox": {nil, TransportSample{Others: []string{"failed"}}, leases, "failed 0s"},
-		"covered or leased": {
+		"nothing was found":         {nil, TransportSample{}, ""},
+		"undeclared":                {nil, TransportSample{Others: []string{"audit"}}, "audit 0s"},
+		"declared without an inbox": {nil, TransportSample{Others: []string{"failed"}}, "failed 0s"},
+		"covered or reserved": {
 			nil,
-			TransportSample{Others: []string{"mail", "orders", "messaginginbox.drill", "messaginginbox.lease"}},
-			leases, "",
-		},
-		"unreadable leases": {
-			ago(time.Hour), TransportSample{Others: []string{"mail"}}, lease.Verdict{Unreadable: true},
-			"audit 1h0m0s",
+			TransportSample{Others: []string{"orders", "messaginginbox.drill", "messaginginbox.lease"}},
+			"",
 		},
 		"missed by this sample": {
-			ago(170 * time.Hour), TransportSample{Others: []string{"zoo"}}, leases, "audit 170h0m0s, zoo 0s",
+			ago(170 * time.Hour), TransportSample{Others: []string{"zoo"}}, "audit 170h0m0s, zoo 0s",
 		},
-		"last record expired": {ago(193 * time.Hour), TransportSample{}, leases, ""},
-		"records deleted":     {ago(time.Hour), TransportSample{All: true}, leases, ""},
+		"last record expired": {ago(193 * time.Hour), TransportSample{}, ""},
+		"records deleted":     {ago(time.Hour), TransportSample{All: true}, ""},
 		"seen again": {
-			ago(23 * time.Hour), TransportSample{Others: []string{"audit"}}, leases, "audit 23h0m0s",
+			ago(23 * time.Hour), TransportSample{Others: []string{"audit"}}, "audit 23h0m0s",
 		},
 		"seen again a day later": {
-			ago(24 * time.Hour), TransportSample{Others: []string{"audit"}}, leases, "audit 0s",
+			ago(24 * time.Hour), TransportSample{Others: []string{"audit"}}, "audit 0s",
 		},
 		"more than the limit": {
-			ago(time.Hour), TransportSample{Others: strings.Split("a b c d e f g h i j k l", " ")}, leases,
+			ago(time.Hour), TransportSample{Others: strings.Split("a b c d e f g h i j k l", " ")},
 			"a 0s, audit 1h0m0s, b 0s, c 0s, d 0s, e 0s, f 0s, g 0s, h 0s, i 0s",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var uncovered []string
 			for _, transport := range uncoveredTransports(test.before, test.found, Load(&v1alpha1.MessagingInbox{Spec: *spec}).KnownTransports(),
-				test.leases, retention, now) {
+				retention, now) {
 				uncovered = append(uncovered, fmt.Sprintf("%s %s", transport.Name, now.Sub(transport.LastSeen.Time)))
 			}
 			must.Equal(t, strings.Join(uncovered, ", "), test.want)

@@ -177,8 +177,8 @@ func (e *evaluation) recordsRenewed() metav1.Condition {
 	return isUnknown(renewed.Type, v1alpha1.ReasonBlocked, "Nothing is renewed while %s is False.", gate)
 }
 
-// renewalCondition reports whether the records of waiting messages are being renewed. status is nil if
-// the lease has not been read, and scan is nil if the last run did not scan.
+// renewalCondition reports whether the records of waiting messages are being renewed. status is nil for
+// a standalone manifest, and scan is nil if the last run did not scan.
 func renewalCondition(
 	spec *v1alpha1.MessagingInboxSpec, status *v1alpha1.RenewalStatus, scan *v1alpha1.ScanResult, now time.Time,
 ) metav1.Condition {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/errclass"
-	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -70,13 +69,13 @@ func TestRetentionSafe_RefusesOnlySchedulesThatSymfonyOvertakes(t *testing.T) {
 		{"H/15 4-23 * * *", "168h", true, true},
 		{"@daily", "168h", true, true},
 		{"0 0 * * 1,4", "168h", false, false}, // each pause alone would be tolerated
-		{"0 0 * * 1,3,5", "168h", true, false},
-		{"H/15 * * * 1-2", "168h", true, false},
+		{"0 0 * * 1,3,5", "168h", true, true},
+		{"H/15 * * * 1-2", "168h", false, false},
 		{"H/15 * * 1-11 *", "168h", false, false},
 		{"@weekly", "168h", false, false},
 		{"@weekly", "8760h", true, true},
 		{"@yearly", "Never, period: 168h", true, true},
-		{DefaultSchedule, "57h", true, true}, // the advised retention
+		{DefaultSchedule, "58h", true, true},
 	} {
 		for workQueue, want := range map[string]bool{"doctrine": test.doctrine, "amqp": test.amqp} {
 			transports := strings.Replace(withFailureQueue("type: doctrine"), "doctrine", workQueue, 1)
@@ -89,31 +88,7 @@ func TestRetentionSafe_RefusesOnlySchedulesThatSymfonyOvertakes(t *testing.T) {
 	}
 }
 
-func TestRenewalStatus_ReportsLateScanOfTheLease(t *testing.T) {
-	spec := declared(t, withFailureQueue("type: doctrine"))
-	policy, late := planRenewal(spec, 0, nil).Policy, start.AddDate(0, 0, 7)
-	var state redelivery.ScanState
-	for _, at := range []time.Time{start, late, late.Add(time.Minute)} {
-		state = policy.Advance(state, redelivery.Scan{Start: at, End: at})
-	}
-	status := renewalStatus(spec, policy, state, nil, late)
-	must.Equal(t, status.LastLateScan.Equal(timeOrNil(late)), true, status.LastLateScan)
-	must.Equal(t, status.Deadline.After(late.AddDate(0, 0, 6)), true, status.Deadline)
-
-	status.LastLateScan = nil // acknowledged
-	must.Equal(t, renewalStatus(spec, policy, state, status, late).LastLateScan, nil)
-}
-
-func TestRenewalStatus_OmitsEndedHold(t *testing.T) {
-	spec := declared(t, withFailureQueue("type: doctrine"))
-	policy := planRenewal(spec, 0, nil).Policy
-	state := policy.Advance(redelivery.ScanState{}, redelivery.Scan{Start: start, End: start})
-	end := start.Add(132 * time.Second) // twice the handler time, plus the margin
-	must.Equal(t, renewalStatus(spec, policy, state, nil, end.Add(-time.Second)).HoldUntil.Equal(timeOrNil(end)), true)
-	must.Equal(t, renewalStatus(spec, policy, state, nil, end).HoldUntil, nil)
-}
-
-func TestRequirement_HasOneSnapshotOnlyForOneTable(t *testing.T) {
+func TestEvaluate_PermitsSnapshotsOnlyForOneTable(t *testing.T) {
 	for spec, want := range map[string]bool{
 		withFailureQueue("type: doctrine"):                                         true,
 		withFailureQueue("type: doctrine, queue: {name: failed}"):                  true,
@@ -122,54 +97,21 @@ func TestRequirement_HasOneSnapshotOnlyForOneTable(t *testing.T) {
 		withFailureQueue("type: doctrine, redelivery: {replayWindow: 1h}"):         false,
 		withFailureQueue("type: doctrine}, {name: mail, type: amqp, inbox: false"): false,
 	} {
-		must.Equal(t, Requirement(declared(t, spec)).Scans.OneSnapshot, want, spec)
+		must.Equal(t, newWorld(t, spec).step().Renewal.Rule.SnapshotSpacing > 0, want, spec)
 	}
 }
 
 func TestPlanRenewal_ReliesOnMaxAgeOnlyIfRetentionCoversIt(t *testing.T) {
 	for maxAge, want := range map[string]bool{"48h": true, "720h": false} {
 		spec := declared(t, withFailureQueue("type: doctrine, redelivery: {maxAge: "+maxAge+"}"))
-		must.Equal(t, planRenewal(spec, 0, nil).Policy.Declared > 0, want, maxAge)
-	}
-}
-
-func TestRenewalStatus_KeepsDeadlineUntilFirstScan(t *testing.T) {
-	spec := declared(t, withFailureQueue("type: doctrine"))
-	policy, created := planRenewal(spec, 0, nil).Policy, time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)
-	status := renewalStatus(spec, policy, redelivery.ScanState{}, nil, created)
-	must.Equal(t, renewalCondition(spec, status, nil, created).Reason, v1alpha1.ReasonPending)
-
-	weekLater := created.Add(168 * time.Hour)
-	status = renewalStatus(spec, policy, redelivery.ScanState{}, status, weekLater)
-	must.Equal(t, renewalCondition(spec, status, nil, weekLater).Reason, v1alpha1.ReasonRenewalOverdue)
-
-	spec.Retention.ApplicationPeriod = v1alpha1.ApplicationNeverDeletes
-	must.Equal(t, renewalStatus(spec, planRenewal(spec, 0, nil).Policy, redelivery.ScanState{}, status, weekLater).Deadline, nil)
-}
-
-func TestRecordsRenewed_ReportsLateAndFailedScans(t *testing.T) {
-	spec := declared(t, withFailureQueue("type: doctrine"))
-	policy, scanned := planRenewal(spec, 0, nil).Policy, time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)
-	status := renewalStatus(spec, policy, redelivery.ScanState{LastScan: scanned}, nil, scanned)
-	killed := pruningState{LastRun: &v1alpha1.PruningRun{Result: v1alpha1.RunFailed}}.lastScan()
-	must.Equal(t, renewalCondition(spec, status, killed, scanned).Reason, v1alpha1.ReasonRenewalIncomplete)
-
-	late := status.Deadline.Add(time.Hour)
-	must.Equal(t, renewalCondition(spec, status, killed, late).Reason, v1alpha1.ReasonRenewalOverdue)
-	unreadable := &v1alpha1.ScanResult{Problem: "row 1", Unreadable: 1}
-	must.Equal(t, renewalCondition(spec, status, unreadable, scanned).Reason, v1alpha1.ReasonSucceeded)
-
-	for _, at := range []time.Time{late, late.Add(time.Hour)} {
-		status = renewalStatus(spec, policy, redelivery.ScanState{LastScan: at}, status, at)
-		must.Equal(t, status.LastLateScan.Time, late)
+		must.Equal(t, planRenewal(spec, 0, nil).Rule.RequiredByMaxAge > 0, want, maxAge)
 	}
 }
 
 // While deletion is suspended or blocked, PruningHealthy does not report these problems.
 func TestRecordsRenewed_ReportsJobThatCannotStart(t *testing.T) {
 	spec := declared(t, withFailureQueue("type: doctrine")+"pruning: {suspend: true}")
-	policy := planRenewal(spec, 0, nil).Policy
-	status := renewalStatus(spec, policy, redelivery.ScanState{LastScan: start}, nil, start)
+	status := &v1alpha1.RenewalStatus{LastScan: wholeSeconds(start), Deadline: hoursAgo(-100)}
 	for cause, facts := range map[string]pruningState{
 		"no node":   {NotStarted: "no node"},
 		"quota":     {JobRejected: "quota"},
@@ -187,33 +129,104 @@ func TestRecordsRenewed_ReportsJobThatCannotStart(t *testing.T) {
 	must.Equal(t, pruningState{Role: RoleFacts{Denied: &errclass.Failure{Class: errclass.Transient}}}.lastScan(), nil, "transient failure")
 }
 
+func TestRecordsRenewed_NamesFieldThatSuspendsRenewal(t *testing.T) {
+	spec := declared(t, withFailureQueue("type: doctrine")+"suspend: true")
+	must.Contain(t, renewalCondition(spec, nil, nil, time.Time{}).Message, "Set spec.suspend to false")
+}
+
+func TestEvaluate_RefusesScheduleByEitherCondition(t *testing.T) {
+	const mondayAndThursday, weekdays = "0 0 * * 1,4", "0 0 * * 1-5" // The longest intervals are 96h and 72h.
+	for name, test := range map[string]struct {
+		schedule, window string
+		exceedsMaxPause  bool
+		want             string
+	}{
+		"two intervals exceed seven days": {mondayAndThursday, "24h", false, v1alpha1.ReasonTooShort},
+		"two intervals fit":               {weekdays, "24h", false, v1alpha1.ReasonSucceeded},
+		"both conditions refuse":          {mondayAndThursday, "50h", true, v1alpha1.ReasonTooShort},
+		"one interval fits":               {weekdays, "50h", false, v1alpha1.ReasonSucceeded},
+		"one interval is too long":        {weekdays, "80h", true, v1alpha1.ReasonTooShort},
+	} {
+		t.Run(name, func(t *testing.T) {
+			spec := fmt.Sprintf("%spruning: {schedule: %q}\n  redelivery: {maxDowntime: %s}", ordinary, test.schedule, test.window)
+			w := newWorld(t, spec).step()
+			safe := conditionOf(w.Decision, v1alpha1.ConditionRetentionSafe)
+			must.Equal(t, safe.Reason, test.want, safe.Message)
+			must.Equal(t, strings.Contains(safe.Message, "too rare"), test.want == v1alpha1.ReasonTooShort, safe.Message)
+			maxPause := w.Renewal.Rule.MaxPause
+			must.Equal(t, Schedule(w.inbox).LongestInterval() > maxPause, test.exceedsMaxPause, maxPause)
+		})
+	}
+}
+
+func TestEvaluate_GivesRefusedRetentionNoRequiredRetention(t *testing.T) {
+	accepted := newWorld(t, ordinary).step()
+	must.Equal(t, accepted.Renewal.Rule.Keep(), 56*time.Hour)
+	for _, refused := range []string{"retention: {period: 1h}", "retention: {applicationPeriod: 24h}", "pruning: {schedule: '@weekly'}"} {
+		w := newWorld(t, ordinary+refused).step()
+		must.Equal(t, w.MayRenew, true, refused)
+		must.Equal(t, w.Renewal.Rule.Required, 0, refused)
+	}
+}
+
+// A recreated resource has no deadline of its own, but the run finds the row of the earlier one.
+func TestRenewalOverdue_FollowsMissedDeadlineOfRun(t *testing.T) {
+	failed := []v1alpha1.ScannedQueue{{Source: "messenger_messages", Queue: "failed", Messages: 1}}
+	must.EqualList(t, newWorld(t, ordinary).scan(v1alpha1.ScanResult{Queues: failed}).warnings(), nil)
+
+	w := newWorld(t, ordinary).scan(v1alpha1.ScanResult{Queues: failed, MissedDeadline: hoursAgo(5)})
+	w.mustBe(v1alpha1.ConditionRecordsProtected, metav1.ConditionFalse, v1alpha1.ReasonRenewalOverdue, "late, at 2026-05-04T12:00:00Z")
+	must.Equal(t, w.Status.Renewal.Deadline.Sub(start), w.Renewal.Rule.MaxPause.Truncate(time.Second))
+
+	must.EqualList(t, w.annotate(v1alpha1.AcknowledgeAnnotation, w.Status.Warnings[0].ID).warnings(), nil)
+	must.EqualList(t, w.advance(time.Hour).scan(v1alpha1.ScanResult{Queues: failed}).warnings(), nil)
+}
+
+func TestRenewalStatus_KeepsDeadlineUntilFirstScan(t *testing.T) {
+	w := newWorld(t, ordinary).step()
+	w.mustBe(v1alpha1.ConditionRecordsRenewed, metav1.ConditionUnknown, v1alpha1.ReasonPending)
+	w.advance(168*time.Hour).mustBe(v1alpha1.ConditionRecordsRenewed, metav1.ConditionFalse, v1alpha1.ReasonRenewalOverdue)
+	must.Equal(t, w.change(ordinary+"retention: {period: 168h, applicationPeriod: Never}").Status.Renewal.Deadline, nil)
+}
+
+func TestRecordsRenewed_ReportsLateAndFailedScans(t *testing.T) {
+	unreadable := v1alpha1.ScanResult{Problem: "row 1", Unreadable: 1}
+	w := newWorld(t, ordinary).scan(unreadable)
+	w.mustBe(v1alpha1.ConditionRecordsRenewed, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
+
+	w.advance(time.Hour).startRun()
+	w.endRun(v1alpha1.PruningRun{Result: v1alpha1.RunFailed})
+	w.mustBe(v1alpha1.ConditionRecordsRenewed, metav1.ConditionFalse, v1alpha1.ReasonRenewalIncomplete)
+
+	late := w.Status.Renewal.Deadline.Add(time.Hour)
+	w.advance(late.Sub(w.now)).mustBe(v1alpha1.ConditionRecordsRenewed, metav1.ConditionFalse, v1alpha1.ReasonRenewalOverdue)
+	for range 2 {
+		must.Equal(t, w.scan(unreadable).Status.Renewal.LastLateScan.Time, late)
+		w.advance(time.Hour)
+	}
+}
+
 func TestRenewalStatus_KeepsOutboxesUntilNextScan(t *testing.T) {
-	d := &Decision{Resource: Load(&v1alpha1.MessagingInbox{})}
+	w := newWorld(t, ordinary)
 	outboxesAfter := func(scan *v1alpha1.ScanResult) int {
-		run := &v1alpha1.PruningRun{Job: "run", Result: v1alpha1.RunFailed, Scan: scan}
-		d.recordPruningRuns(PruningJobs{Ended: []EndedRun{{Result: run}}})
-		d.Status.Renewal = renewalStatus(&d.Spec, redelivery.RenewalPolicy{}, redelivery.ScanState{}, d.Status.Renewal, start)
-		return len(d.Status.Renewal.Outboxes)
+		w.advance(time.Hour).startRun()
+		return len(w.endRun(v1alpha1.PruningRun{Result: v1alpha1.RunFailed, Scan: scan}).Status.Renewal.Outboxes)
 	}
 	must.Equal(t, outboxesAfter(&v1alpha1.ScanResult{Outboxes: []v1alpha1.ScannedOutbox{{Transport: "outbox"}}}), 1)
 	must.Equal(t, outboxesAfter(nil), 1, "a run without a scan")
 	must.Equal(t, outboxesAfter(&v1alpha1.ScanResult{}), 0, "a scan without the outbox")
 }
 
-func TestRecordsRenewed_NamesFieldThatSuspendsRenewal(t *testing.T) {
-	spec := declared(t, withFailureQueue("type: doctrine")+"suspend: true")
-	must.Contain(t, renewalCondition(spec, nil, nil, time.Time{}).Message, "Set spec.suspend to false")
+func TestRecordsRenewed_IsTrueAfterScanThatRenewedNoRecord(t *testing.T) {
+	w := newWorld(t, ordinary).scan(v1alpha1.ScanResult{})
+	w.mustBe(v1alpha1.ConditionRecordsRenewed, metav1.ConditionTrue, v1alpha1.ReasonSucceeded, "in the scanned queues are renewed")
 }
 
-func TestRecordsRenewed_IsTrueOnlyAfterStoredScan(t *testing.T) {
-	w := newWorld(t, ordinary).step()
-	empty := w.facts.Leases.Current
-	w.startRun()
-	scan := &v1alpha1.ScanResult{Queues: []v1alpha1.ScannedQueue{{Source: "messenger_messages"}}} // It renewed no record.
-	w.scannedAt(start)
-	w.endRun(v1alpha1.PruningRun{Result: v1alpha1.RunDone, Scan: scan})
-	w.mustBe(v1alpha1.ConditionRecordsRenewed, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
-
-	w.facts.Leases.Current = empty // The table is reset.
-	w.step().mustBe(v1alpha1.ConditionRecordsRenewed, metav1.ConditionUnknown, v1alpha1.ReasonPending, "the lease has no scan")
+func TestRetentionSafe_AdvisesApplicationPeriodThatScheduleAccepts(t *testing.T) {
+	w := newWorld(t, ordinary+"retention: {applicationPeriod: 24h}").step()
+	w.mustBe(v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonTooShort, "applicationPeriod to 57h")
+	w.change(ordinary+"retention: {applicationPeriod: 56h}").
+		mustBe(v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonTooShort, "too rare")
+	w.change(ordinary+"retention: {applicationPeriod: 57h}").
+		mustBe(v1alpha1.ConditionRetentionSafe, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
 }

@@ -49,7 +49,7 @@ func RetentionSafe(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Req
 			period, display.WithDays(required), requirement.Deciding, unverifiedMaxAges(requirement), shortWindowNote(requirement))
 	default:
 		return isFalse(conditionType, v1alpha1.ReasonTooShort, "%s, but transport %s requires %s. %s",
-			period, requirement.Deciding, display.WithDays(required), raiseAdvice(spec.Retention, requirement))
+			period, requirement.Deciding, display.WithDays(required), raiseAdvice(spec, requirement))
 	}
 }
 
@@ -117,7 +117,8 @@ func scanHint(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirem
 
 // raiseAdvice names the periods to raise. The application's configuration must change before
 // applicationPeriod, because that field only describes it.
-func raiseAdvice(retention v1alpha1.RetentionSpec, requirement redelivery.Requirement) string {
+func raiseAdvice(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement) string {
+	retention := spec.Retention
 	margin := retention.GetMarginPercent()
 	required, _ := requirement.Recommended(margin, 0)
 	if redelivery.Protects(retention.ApplicationPeriod.Duration(), requirement, margin) {
@@ -127,8 +128,10 @@ func raiseAdvice(retention v1alpha1.RetentionSpec, requirement redelivery.Requir
 	if retention.Period != nil && !redelivery.Protects(retention.Period.Duration.Duration, requirement, margin) {
 		fields += " and spec.retention.period"
 	}
+	// With only the required retention, no scan could be in time.
+	advised := max(required, redelivery.RoundUp(leastApplicationPeriod(spec)))
 	return fmt.Sprintf("Raise Symfony's inbox.retention to %d seconds, then set %s to %s.",
-		int64(required/time.Second), fields, display.Duration(required))
+		int64(advised/time.Second), fields, display.Duration(advised))
 }
 
 // shortWindowNote describes the first declared window that is shorter than the transport's

@@ -8,8 +8,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/inbox/lease"
-	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -84,27 +82,16 @@ func TestEvaluate_RefusesUnsafeRequest(t *testing.T) {
 	}
 }
 
-// scannedAt stores a scan in the lease, as a run does.
-func (w *world) scannedAt(at time.Time) {
-	leases := &lease.Set{Now: at}
-	for _, write := range leases.AdvanceScan(w.Lease, w.Renewal.Scope, nil, func(redelivery.ScanState, time.Time) redelivery.ScanState {
-		return redelivery.ScanState{LastScan: at}
-	}, lease.Completeness{}) {
-		leases.Add(write.ID, at)
-	}
-	w.facts.Leases.Current = leases
-}
-
 func TestEvaluate_StartsOneRunAfterMissedDeadline(t *testing.T) {
 	failed := v1alpha1.PruningRun{Result: v1alpha1.RunFailed}
 	w := newWorld(t, ordinary+"pruning: {schedule: '0 * * * *'}").step()
 	w.startRun()
 	w.endRun(failed)
 	for range 2 {
-		w.scannedAt(w.now)
+		w.inbox.Status.Renewal.LastScan = wholeSeconds(w.now)
 		must.Equal(t, w.advance(time.Minute).StartRun, nil, "before the deadline")
 
-		w.scannedAt(hoursAgo(200).Time) // An old dump is restored.
+		w.inbox.Status.Renewal.LastScan = hoursAgo(200)
 		unwritten := w.inbox
 		w.advance(time.Minute).mustBe(v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
 		must.Equal(t, w.step().StartRun != nil, true, "until the Job exists")
@@ -113,24 +100,6 @@ func TestEvaluate_StartsOneRunAfterMissedDeadline(t *testing.T) {
 		must.Equal(t, w.endRun(failed).StartRun, nil, "after the run")
 		must.Equal(t, w.advance(time.Minute).StartRun, nil, "a minute later")
 		must.EqualList(t, w.warnings(), []string{v1alpha1.ReasonRenewalOverdue})
-	}
-}
-
-func TestRecordRuns_AssumesDeletionUnlessStoppedJobNeverStarted(t *testing.T) {
-	cutoff := hoursAgo(200)
-	for name, test := range map[string]struct {
-		run     v1alpha1.PruningRun
-		started bool
-		deleted bool
-	}{
-		"stopped while running":  {v1alpha1.PruningRun{Result: v1alpha1.RunStopped}, true, true},
-		"stopped before a start": {v1alpha1.PruningRun{Result: v1alpha1.RunStopped}, false, false},
-		"failed without a pod":   {v1alpha1.PruningRun{Result: v1alpha1.RunFailed}, false, true},
-	} {
-		test.run.Cutoff = cutoff
-		test.run.Uncounted = true
-		jobs := PruningJobs{Ended: []EndedRun{{Result: &test.run, MayHaveStarted: test.started}}}
-		must.Equal(t, RecordRuns(newWorld(t, ordinary).inbox, jobs).State.PrunedBefore != nil, test.deleted, name)
 	}
 }
 
@@ -152,32 +121,6 @@ func TestEvaluate_StartsRequestedKindOfRun(t *testing.T) {
 	}
 }
 
-func TestDropEndedHold_KeepsMessageWhileDeletionIsDelayed(t *testing.T) {
-	const message = "The scanned queues have changed, which restarts the hold."
-	heldForAnHour := func() *world {
-		w := newWorld(t, ordinary).step()
-		w.startRun()
-		w.addScanState(redelivery.ScanState{LastScan: start, HoldUntil: start.Add(time.Hour)})
-		return w.endRun(v1alpha1.PruningRun{Result: v1alpha1.RunDone, Scan: &v1alpha1.ScanResult{}, Message: message})
-	}
-	w := heldForAnHour()
-	must.Equal(t, w.Status.Pruning.LastRun.Message, message, "during the hold")
-	must.Equal(t, w.advance(time.Hour).Status.Pruning.LastRun.Message, "", "after the hold")
-
-	w = heldForAnHour()
-	w.sample(true).facts.Records.Sample.Ages = agesOf(start.AddDate(0, 0, -30))
-	must.Equal(t, w.advance(time.Hour).Status.Pruning.LastRun.Message, message, "while pruning is behind")
-}
-
-// addScanState adds a scan state of the resource to the leases.
-func (w *world) addScanState(state redelivery.ScanState) {
-	leases := w.facts.Leases.Current
-	advance := func(redelivery.ScanState, time.Time) redelivery.ScanState { return state }
-	for _, write := range leases.AdvanceScan(w.Lease, w.Renewal.Scope, nil, advance, lease.Completeness{}) {
-		leases.Add(write.ID, state.LastScan)
-	}
-}
-
 func TestEvaluate_StartsDryRunWhilePruningIsSuspended(t *testing.T) {
 	for _, transports := range []string{ordinary, "transports: [{name: orders, type: amqp}]\n  "} {
 		w := newWorld(t, transports+"pruning: {suspend: true}").annotate(v1alpha1.RequestAnnotation, v1alpha1.RequestDryRun+"@1")
@@ -195,9 +138,8 @@ func TestEvaluate_NamesWhyDryRunIsRefusedWhilePruningIsSuspended(t *testing.T) {
 
 func TestRecordRuns_KeepsDryRunOutOfPruningStatus(t *testing.T) {
 	run := v1alpha1.PruningRun{Result: v1alpha1.RunDone, Cutoff: hoursAgo(100), RowsDeleted: 9}
-	d := RecordRuns(newWorld(t, ordinary).inbox, PruningJobs{Ended: []EndedRun{{Result: &run, MayHaveStarted: true, DryRun: true}}})
+	d := RecordRuns(newWorld(t, ordinary).inbox, PruningJobs{Ended: []EndedRun{{Result: &run, DryRun: true}}})
 	must.Equal(t, d.Status.Pruning, nil)
-	must.Equal(t, d.State.PrunedBefore, nil)
 }
 
 func TestOutcome_KeepsBothCausesIfScanAndDeletionFail(t *testing.T) {

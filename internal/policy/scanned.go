@@ -184,7 +184,7 @@ func OnlyExcludesTable(spec *v1alpha1.MessagingInboxSpec, t *v1alpha1.Transport)
 }
 
 // updateQueueTables counts the tables that runs find in the catalog. The last count stays while the catalog
-// cannot be read, so that an outage ends neither the deadline nor the lease's safe cutoff.
+// cannot be read, so that an outage does not end the deadline.
 func (e *evaluation) updateQueueTables() {
 	if found := e.facts.Database.Schema.QueueTables; found != nil {
 		e.State.QueueTables = CountQueueTables(&e.Spec, e.SchemaName, *found)

@@ -20,13 +20,13 @@ func TestEvaluate_RenewsFromFoundTablesWithoutDeclaredQueue(t *testing.T) {
 	w := newWorld(t, "transports: [{name: orders, type: amqp}]").findTables()
 	must.Equal(t, w.answers(), "delete ready")
 	must.Equal(t, w.Status.Renewal, nil)
-	must.Equal(t, w.PublishLease.Scope, "")
+	must.Equal(t, w.Renewal.Enabled, false)
 	must.Equal(t, conditionOf(w.Decision, v1alpha1.ConditionRecordsRenewed).Status, "")
 	required := *w.State.Required
 
 	must.Equal(t, w.findTables("public.failed").answers(), "renew delete ready")
-	must.Equal(t, w.PublishLease.Scope != "", true, "other resources honor the safe cutoff")
-	must.Equal(t, w.Renewal.Policy.Hold > required-3*time.Hour, true, "the hold lasts about one window")
+	must.Equal(t, w.Renewal.Enabled, true)
+	must.Equal(t, w.Renewal.Rule.Spacing() > required, true, "marks are over one window apart")
 	must.Equal(t, *w.State.Required, required)
 	w.mustBe(v1alpha1.ConditionRecordsRenewed, metav1.ConditionUnknown, v1alpha1.ReasonPending)
 
@@ -48,12 +48,12 @@ func TestDoctrineTables_IgnoresTransportInAnotherDatabase(t *testing.T) {
 	must.Equal(t, len(excluded), 0, "excluded tables")
 }
 
-func TestEvaluate_SecondTableShortensDeadline(t *testing.T) {
+func TestEvaluate_DeadlineIgnoresNumberOfTables(t *testing.T) {
 	outage := func(tables ...string) time.Duration {
 		return newWorld(t, ordinary).findTables(tables...).Status.Renewal.Deadline.Sub(start).Truncate(time.Hour)
 	}
-	must.Equal(t, outage("public.messenger_messages"), 151*time.Hour)
-	must.Equal(t, outage("public.messenger_messages", "public.failed"), 113*time.Hour)
+	must.Equal(t, outage("public.messenger_messages"), 112*time.Hour)
+	must.Equal(t, outage("public.messenger_messages", "public.failed"), 112*time.Hour)
 }
 
 func TestFailedMessagesMayWait_DistinguishesQueuesByTable(t *testing.T) {
@@ -92,10 +92,10 @@ func TestDoctrineTables_ListsEachWorkTableOnce(t *testing.T) {
 	must.EqualList(t, work, []string{"public.messenger_messages", "mail.queue"})
 }
 
-func TestRequirement_HasNoSnapshotOfTransportWithoutScan(t *testing.T) {
+func TestEvaluate_PermitsNoSnapshotOfTransportWithoutScan(t *testing.T) {
 	unscanned := strings.Replace(ordinary, "name: orders,", "name: orders, scan: false,", 1)
-	must.Equal(t, Requirement(declared(t, ordinary)).Scans.OneSnapshot, true)
-	must.Equal(t, Requirement(declared(t, unscanned)).Scans.OneSnapshot, false)
+	must.Equal(t, newWorld(t, ordinary).step().Renewal.Rule.SnapshotSpacing > 0, true)
+	must.Equal(t, newWorld(t, unscanned).step().Renewal.Rule.SnapshotSpacing > 0, false)
 }
 
 func TestNamedTables_ListsOtherScannedTablesOfInboxConnection(t *testing.T) {
@@ -106,15 +106,6 @@ func TestNamedTables_ListsOtherScannedTablesOfInboxConnection(t *testing.T) {
 		"{name: d, type: doctrine, inbox: false, scan: false, queue: {table: backup}}, "+
 		"{name: e, type: doctrine, queue: {table: legacy, secretRef: {name: legacy}}}]")
 	must.EqualList(t, NamedTables(spec), []string{"archive.parked", "mails"})
-}
-
-// With equal scopes, a writer without the table could ignore the cutoff that protects its messages.
-func TestPlanRenewal_IncludesNamedTablesInScope(t *testing.T) {
-	const transports = "transports: [{name: orders, type: doctrine, failureTransport: failed}, {name: failed, type: doctrine, inbox: false}"
-	const parked = ", {name: parked, type: doctrine, inbox: false, queue: {table: archive.parked}}"
-	without := planRenewal(declared(t, transports+"]"), 0, nil)
-	with := planRenewal(declared(t, transports+parked+"]"), 0, nil)
-	must.Equal(t, with.Scope == without.Scope, false, "the scopes are equal")
 }
 
 func TestNothingRecorded_IsFalseAfterRunDeletedRecords(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
+	"time"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/schedule"
@@ -38,17 +39,22 @@ const DefaultSchedule = "H * * * *"
 // scheduleTooRare reports whether a scheduled run would miss its renewal deadline. It is false for an
 // invalid schedule, which PruningHealthy reports.
 func scheduleTooRare(spec *v1alpha1.MessagingInboxSpec) bool {
-	application := spec.Retention.ApplicationPeriod.Duration()
+	return spec.Retention.ApplicationPeriod.Duration() < leastApplicationPeriod(spec)
+}
+
+// leastApplicationPeriod returns the shortest applicationPeriod with which the scheduled runs renew records
+// in time. It returns 0 if the spec has no scanned transport, or an invalid schedule.
+func leastApplicationPeriod(spec *v1alpha1.MessagingInboxSpec) time.Duration {
 	ticks, err := schedule.Parse(string(spec.Pruning.Schedule), spec.Pruning.TimeZone, 0)
-	if err != nil || len(ScannedTransports(spec)) == 0 || application == v1alpha1.ApplicationNeverDeletes.Duration() {
-		return false
+	if err != nil || len(ScannedTransports(spec)) == 0 {
+		return 0
 	}
-	rule := leaseRule(spec, application)
+	rule := leaseRule(spec, spec.Retention.ApplicationPeriod.Duration())
 	// Runs do not overlap, so a long run delays the next scan.
 	longest := max(ticks.LongestInterval(), spec.Pruning.MaxDuration.Duration.Duration)
 	// One scan can miss a message, so its record must survive two intervals.
 	oldestRecord := rule.Threshold + 2*longest
-	return longest > rule.MaxPause || oldestRecord > application
+	return max(rule.Required+longest, oldestRecord)
 }
 
 // runsAre starts a sentence about the runs. It names the schedule only if the manifest sets it.

@@ -11,8 +11,7 @@ import (
 )
 
 const (
-	// stateVersion must increase whenever an older operator would misread State, or ignore a field
-	// that prevents deletion.
+	// stateVersion must increase whenever an older operator would misread State.
 	stateVersion = 2
 	// maxStateBytes is the CRD's limit on status.workingState.
 	maxStateBytes = 256 << 10
@@ -23,22 +22,21 @@ const (
 type State struct {
 	Version int `json:"version"`
 
-	// These fields decide what a run may delete.
+	// These fields describe the requirement and the queues.
 
 	// Required is the required retention before rounding, or nil if it is unbounded.
 	Required *time.Duration `json:"required,omitempty"`
 	// QueueTables counts the last known SchemaFacts.QueueTables, except those with scan: false.
 	QueueTables int `json:"queueTables,omitempty"`
 
-	// These fields decide which warnings, notes and alerts appear. Kept and History can also make a
-	// condition False, and LastLoss reaches the audit through the lease.
+	// These fields decide which warnings, notes and alerts appear. History can also make a condition False.
 
 	// NewestRecord is the time of the newest record at the last sample.
 	NewestRecord *metav1.Time `json:"newestRecord,omitempty"`
 	// History summarizes earlier table samples, against which lost records are detected. This stored
 	// copy may be up to an hour older than the one in the manager's memory.
 	History *lossdetect.History `json:"history,omitempty"`
-	// BehindSince is the time since which pruning has been behind, or zero. See updateBehind.
+	// BehindSince is the time since which runs have reported a lasting hold, or zero. See updateBehind.
 	BehindSince time.Time `json:"behindSince,omitzero"`
 	// UndeclaredSince is the time since which HasUndeclaredRecords has been true, or zero.
 	UndeclaredSince time.Time `json:"undeclaredSince,omitzero"`
@@ -79,8 +77,8 @@ type Resource struct {
 	standalone bool
 }
 
-// Load copies the status of inbox and decodes its state. An unreadable state counts as a new one: it
-// holds nothing that limits deletion.
+// Load copies the status of inbox and decodes its state. An unreadable state counts as a new one: nothing
+// in it limits deletion.
 func Load(inbox *v1alpha1.MessagingInbox) *Resource {
 	copied := *inbox // The spec and the metadata are shared, because they are only read.
 	copied.Status = *inbox.Status.DeepCopy()
@@ -92,7 +90,7 @@ func Load(inbox *v1alpha1.MessagingInbox) *Resource {
 }
 
 // save encodes the state into the status. A state that cannot be stored is replaced by one that Load
-// rejects, so that pruning stops and the rest of the status can still be written.
+// rejects, so that the rest of the status can still be written.
 func (r *Resource) save() {
 	r.State.Version = stateVersion
 	encoded, err := json.Marshal(r.State)

@@ -16,6 +16,9 @@ func (e *evaluation) updateTable() {
 	if sample := e.facts.Records.Sample; sample != nil {
 		table := e.tableStatus()
 		table.Rows = sample.Rows
+		if sample.Ages.Known && sample.Oldest == nil { // The table has only lease rows.
+			table.Rows = 0
+		}
 		table.Bytes = sample.Bytes
 		table.OldestRecord = timestamp(sample.Oldest)
 		e.State.NewestRecord = timestamp(sample.Newest)

@@ -15,7 +15,7 @@ import (
 )
 
 // warningsOf evaluates the warnings as a reconcile does, and summarizes them as in
-// "WindowGrew critical, StatusUnreadable holds".
+// "RecordsLost critical, ForeignPurge".
 func warningsOf(r *Resource, facts warningEvidence) string {
 	facts.History = r.endPastEvents(facts)
 	r.Status.Warnings = r.warnings(facts)
@@ -24,9 +24,6 @@ func warningsOf(r *Resource, facts warningEvidence) string {
 		text := w.Reason
 		if w.Critical {
 			text += " critical"
-		}
-		if w.HoldsDeletion {
-			text += " holds"
 		}
 		all = append(all, text)
 	}
@@ -40,11 +37,7 @@ func acknowledge(r *Resource, id string, history *lossdetect.History) *lossdetec
 
 // reconciled returns a resource that was reconciled with the spec.
 func reconciled(spec *v1alpha1.MessagingInboxSpec) *Resource {
-	r := Load(&v1alpha1.MessagingInbox{Spec: *spec})
-	requirement := Requirement(spec)
-	r.setRequirement(requirement, time.Time{})
-	r.Status.Transports = transportStatuses(requirement, nil)
-	return r
+	return Evaluate(&v1alpha1.MessagingInbox{Spec: *spec}, &Facts{}, start).Resource
 }
 
 // scanned records a complete scan of the queues, each with one new message, and returns its result.
@@ -53,6 +46,7 @@ func scanned(r *Resource, at time.Time, queues ...string) *v1alpha1.ScanResult {
 		r.Status.Renewal = &v1alpha1.RenewalStatus{}
 	}
 	r.Status.Renewal.LastScan = wholeSeconds(at)
+	r.Status.Renewal.Deadline = nil
 	scan := &v1alpha1.ScanResult{}
 	for _, queue := range queues {
 		scan.Queues = append(scan.Queues, v1alpha1.ScannedQueue{
@@ -67,16 +61,13 @@ const doctrineOnly = "transports: [{name: a, type: doctrine, failureTransport: f
 
 func TestRecordsProtected_ShowsCriticalWarningFirstAndLeavesReadyAlone(t *testing.T) {
 	r := evaluated(t, 100, 336)
-	r.State.Reset = &Reset{ID: "reset-1"}
 	r.Status.Renewal = &v1alpha1.RenewalStatus{Deadline: hoursAgo(1)}
 	purge := &lossdetect.History{EarlyPurge: &lossdetect.EarlyPurge{Age: 168 * time.Hour}}
 	must.Equal(t, warningsOf(r, warningEvidence{History: purge, Now: start}),
-		"RenewalOverdue critical, ForeignPurge, StatusUnreadable holds")
+		"RenewalOverdue critical, ForeignPurge")
 
 	protected := RecordsProtected(r.Status.Warnings)
-	mustBe(t, protected, metav1.ConditionFalse, v1alpha1.ReasonRenewalOverdue, "has RenewalOverdue, ForeignPurge, StatusUnreadable")
-	must.Equal(t, deletionHold(r.Status.Warnings).Reason, v1alpha1.ReasonStatusUnreadable)
-	must.Equal(t, deletionHold(r.Status.Warnings[:2]), nil)
+	mustBe(t, protected, metav1.ConditionFalse, v1alpha1.ReasonRenewalOverdue, "has RenewalOverdue, ForeignPurge")
 	for _, w := range r.Status.Warnings {
 		summary := Summarize(append(allGood(), RecordsProtected([]v1alpha1.Warning{w})))
 		must.Equal(t, summary[0].Status, metav1.ConditionTrue, w.Reason)
@@ -89,9 +80,6 @@ func TestRenewalOverdue_LastsWhileFailedMessagesWait(t *testing.T) {
 	month := start.Add(720 * time.Hour)
 	must.Equal(t, warningsOf(r, warningEvidence{Scan: scanned(r, month, "failed"), Now: month}), "RenewalOverdue")
 	must.Equal(t, warningsOf(r, warningEvidence{Scan: &v1alpha1.ScanResult{Problem: "denied"}, Now: month}), "RenewalOverdue")
-	r.State.PruneJobs.Created++
-	must.Equal(t, warningsOf(r, warningEvidence{Scan: scanned(r, month), Now: month}), "RenewalOverdue", "the report is of the run before")
-	r.State.PruneJobs.Recorded++
 	old := scanned(r, month, "default", "failed")
 	old.Queues[1].WithoutID = 1 // so it never had a record
 	must.Equal(t, warningsOf(r, warningEvidence{Scan: old, Now: month}), "")
@@ -149,9 +137,7 @@ func TestEvaluate_NotesMessagesFromBeforeRenewalWithoutWarning(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, ordinary+test.spec).step()
 			run := func(scan *v1alpha1.ScanResult) *world {
-				w.step().startRun()
-				w.scannedAt(w.now)
-				w.endRun(v1alpha1.PruningRun{Result: v1alpha1.RunDone, Scan: scan})
+				w.scan(*scan)
 				w.now = w.now.Add(72 * time.Hour)
 				return w
 			}
@@ -163,9 +149,7 @@ func TestEvaluate_NotesMessagesFromBeforeRenewalWithoutWarning(t *testing.T) {
 
 			check := newWorld(t, ordinary+test.spec)
 			check.facts.Standalone, check.facts.Scan = true, test.scan
-			must.Equal(t, noted(check.step()), test.want, "inbox check before the installation")
-			check.scannedAt(start)
-			must.Equal(t, noted(check.step()), false, "inbox check of an installation")
+			must.Equal(t, noted(check.step()), false, "inbox check cannot tell when renewal began")
 		})
 	}
 }
@@ -191,25 +175,13 @@ func TestRecordsProtected_TakesFirstScanOnlyFromRunThatReadTheQueues(t *testing.
 		scan v1alpha1.ScanResult
 		want time.Time
 	}{
-		"complete":            {v1alpha1.ScanResult{}, start},
-		"unreadable messages": {v1alpha1.ScanResult{Problem: "no id", Unreadable: 1}, start},
+		"complete":            {v1alpha1.ScanResult{StartedAt: hoursAgo(0)}, start},
+		"unreadable messages": {v1alpha1.ScanResult{StartedAt: hoursAgo(0), Problem: "no id", Unreadable: 1}, start},
 		"failed":              {v1alpha1.ScanResult{Problem: "denied"}, time.Time{}},
 	} {
 		w := newWorld(t, ordinary).step()
 		w.startRun()
-		w.scannedAt(start)
 		w.endRun(v1alpha1.PruningRun{Result: v1alpha1.RunDone, Scan: &test.scan})
 		must.Equal(t, w.State.FirstScan, test.want, name)
-	}
-}
-
-func TestRecordsProtected_NotesNoOldMessageWhileStartOfRenewalIsUnknown(t *testing.T) {
-	old := &v1alpha1.ScanResult{Queues: []v1alpha1.ScannedQueue{{Queue: "failed", Messages: 1, OldestMessage: hoursAgo(900)}}}
-	manager := newWorld(t, ordinary) // Its table has no lease.
-	check := newCheck(t, "", "")
-	check.facts.Leases = LeaseFacts{}
-	for _, w := range []*world{manager, check} {
-		w.facts.Scan = old
-		w.step().mustBe(v1alpha1.ConditionRecordsProtected, metav1.ConditionTrue, v1alpha1.ReasonSucceeded, "No record is known")
 	}
 }
