@@ -10,7 +10,6 @@ import (
 
 	"golang.org/x/tools/txtar"
 
-	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/cli"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -37,15 +36,10 @@ func TestImport_StockProjectIsReadyAndPruned(t *testing.T) {
 	manifest := importStockProject(t, "--name", "orders", "--secret", "shop-env")
 	must.Equal(t, strings.Contains(manifest, "TODO"), false, manifest)
 	must.Succeed(t, env.Apply(t.Context(), app.namespace, manifest))
-	app.awaitRun(t)
+	first := app.awaitRun(t)
 	app.awaitReady(t)
 
-	// A scheduled run may end the hold before the requested one does.
-	pruned := func(*v1alpha1.MessagingInbox) bool { return !strings.Contains(records(), "expired") }
-	app.await(t, "the end of the hold", func(inbox *v1alpha1.MessagingInbox) bool {
-		renewal := inbox.Status.Renewal
-		return pruned(inbox) || renewal != nil && renewal.LastScan != nil && renewal.HoldUntil == nil
-	})
+	awaitEndOfHold(t, first)
 	app.prune(t)
 	must.Equal(t, records(), "failed recent", "remaining records")
 	app.awaitReady(t)

@@ -97,7 +97,7 @@ func TestMetrics_CountOnlyPrunedRows(t *testing.T) {
 		fmt.Sprintf(`messaginginbox_condition_status{condition="Ready",name="orders",namespace=%q} 1`, app.namespace))
 	app.execute(t, "INSERT INTO messenger_inbox SELECT 'orders', 'new-' || n, now() FROM generate_series(1, 9) n")
 	app.execute(t, "DELETE FROM messenger_inbox WHERE message_id IN ('new-1', 'new-2', 'new-3')")
-	app.awaitSeries(t, of("pruned_rows_total", 40), of("table_rows", 6))
+	app.awaitSeries(t, of("pruned_rows_total", 40), of("table_rows", 7)) // with the lease row
 	kubectl(t, "-n", app.namespace, "delete", "inbox", "orders", "--wait=true")
 	if !wait.Within(timeout, time.Second, func() bool { return app.scrape(t) == "" }) {
 		t.Fatalf("the deleted resource still has series:\n%s", app.scrape(t))

@@ -23,7 +23,7 @@ func TestRBAC_DeniesUnusedPermissions(t *testing.T) {
 	for _, permission := range []string{
 		"create pods", "delete pods", "create secrets", "update secrets", "delete secrets", "update messaginginboxes.messaginginbox.dev",
 		"delete messaginginboxes.messaginginbox.dev", "update jobs.batch", "get configmaps", "list nodes",
-		"create rolebindings.rbac.authorization.k8s.io", "impersonate users",
+		"get namespaces", "create rolebindings.rbac.authorization.k8s.io", "impersonate users",
 	} {
 		verb, resource, _ := strings.Cut(permission, " ")
 		output, err := env.Kubectl(t.Context(), "auth", "can-i", verb, resource, "--all-namespaces", "--as="+serviceAccount)

@@ -68,7 +68,7 @@ func TestPrune_DeletesAndReportsExpiredRecords(t *testing.T) {
 	}
 }
 
-func TestPrune_NeedsOnlySelectAndDelete(t *testing.T) {
+func TestPrune_WaitsForDeletePrivilege(t *testing.T) {
 	t.Parallel()
 	app := newTeam(t)
 	pruner := pgtest.NewRole(t, app.url)
@@ -77,7 +77,7 @@ func TestPrune_NeedsOnlySelectAndDelete(t *testing.T) {
 		"database: {secretRef: {name: database}, pruningSecretRef: {name: pruner}}")
 	app.awaitReady(t)
 	app.execute(t, records)
-	app.execute(t, pruner.In("GRANT SELECT ON messenger_inbox TO {role}"))
+	app.execute(t, pruner.In("GRANT SELECT, INSERT, UPDATE ON messenger_inbox TO {role}"))
 	app.apply(t, safe+everyMinute+"database: {secretRef: {name: database}, pruningSecretRef: {name: pruner}}")
 
 	denied := app.awaitCondition(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonPermissionDenied)

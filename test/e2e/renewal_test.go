@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/test/support/backdate"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -40,6 +41,15 @@ func wantRun(t *testing.T, run *v1alpha1.PruningRun, renewed, deleted int64) {
 	}
 }
 
+// awaitEndOfHold waits until the time from which the run's report says that the next run deletes.
+func awaitEndOfHold(t *testing.T, run *v1alpha1.PruningRun) {
+	t.Helper()
+	if run.HoldUntil == nil || time.Until(run.HoldUntil.Time) > 3*time.Minute {
+		t.Fatalf("run = %+v, want a hold of at most three minutes", run)
+	}
+	time.Sleep(time.Until(run.HoldUntil.Time))
+}
+
 // The pruning role has no privilege on the queue table.
 func TestRenewal_DeletesOtherRecordsAfterHold(t *testing.T) {
 	t.Parallel()
@@ -62,13 +72,11 @@ redelivery: {maxHandlerTime: 1s}
 transports:
 - {name: orders, type: doctrine, failureTransport: failed}
 - {name: failed, type: doctrine, inbox: false}`)
-	wantRun(t, app.awaitRun(t), 2, 0)
+	first := app.awaitRun(t)
+	wantRun(t, first, 2, 0)
 	app.awaitReady(t)
 
-	app.await(t, "the end of the hold", func(inbox *v1alpha1.MessagingInbox) bool {
-		renewal := inbox.Status.Renewal
-		return renewal != nil && renewal.LastScan != nil && renewal.HoldUntil == nil
-	})
+	awaitEndOfHold(t, first)
 	wantRun(t, app.prune(t), 0, 998)
 	must.Equal(t, app.recordIDs(t), "1 2", "remaining records")
 	app.mustNotLeak(t, env.Postgres.Password(), password)
@@ -97,12 +105,18 @@ func TestRenewal_ScansRedis(t *testing.T) {
 	must.Succeed(t, env.CreateService(t.Context(), app.namespace, "broker"))
 	url := strings.Replace(broker.URL(), "127.0.0.1", "inbox:"+password+"@broker", 1)
 	app.putSecret(t, "failed", url+"/failed/symfony")
-	// The retention covers maxAge, so there is no initial hold.
 	app.apply(t, `pruning: {`+idleSchedule()+`}
 transports:
 - {name: orders, type: amqp, failureTransport: failed}
 - {name: failed, type: redis, inbox: false, redelivery: {maxAge: 48h}, queue: {secretRef: {name: failed}}}`)
-	wantRun(t, app.awaitRun(t), 3, 997)
+	wantRun(t, app.awaitRun(t), 3, 0)
+
+	// With a broker, the third mark permits the first deletion.
+	const betweenMarks = 80 * time.Hour // over the spacing, and within the deadline
+	backdate.Leases(t, app.url, betweenMarks)
+	wantRun(t, app.prune(t), 0, 0)
+	backdate.Leases(t, app.url, betweenMarks)
+	wantRun(t, app.prune(t), 0, 997)
 	must.Equal(t, app.recordIDs(t), "1 2 3", "remaining records")
 
 	do("CONFIG", "SET", "bind", "127.0.0.1") // refuses connections from pods

@@ -180,7 +180,7 @@ func (app team) count(t *testing.T, query string) int64 {
 	return pgtest.ValueAt[int64](t, app.url, query)
 }
 
-// countRecords counts the inbox records, excluding retention leases.
+// countRecords counts the inbox records, excluding lease rows.
 func (app team) countRecords(t *testing.T) int64 {
 	t.Helper()
 	return app.count(t, "SELECT count(*) FROM messenger_inbox WHERE consumer <> '"+v1alpha1.ReservedLeaseTransportName+"'")
