@@ -52,12 +52,10 @@ spec:
     # The next two alerts look up the subject instead of keeping its label, so that they do not
     # restart whenever another row becomes the oldest.
     - alert: InboxRecordsAtRisk
-      # InboxRenewalDue covers RenewalOverdue, and InboxRetentionUnsafe a refused applicationPeriod.
+      # InboxRenewalDue covers RenewalOverdue.
       expr: |-
         max by (cluster, namespace, exported_namespace, name, reason) (
           messaginginbox_warning{severity="critical",reason!="RenewalOverdue"}
-          unless (messaginginbox_warning{reason="PreviousRetention"}
-            and on (cluster, namespace, exported_namespace, name) messaginginbox_condition_status{condition="RetentionSafe"} == 0)
         )
       for: 15m # a database that is reset and migrated again does not alert
       keep_firing_for: 10m
@@ -123,8 +121,6 @@ spec:
           messaginginbox_condition_status{condition="RetentionSafe"} == 0
           or (messaginginbox_condition_status{condition="SchemaReady"} == 0
             unless on (cluster, namespace, exported_namespace, name) messaginginbox_schema_inspected == 0)
-          or messaginginbox_warning{holds_deletion="true"}
-          or messaginginbox_warning{reason="AbandonedLease"}
         )
       for: 90m # one failed hourly run does not alert
       keep_firing_for: 10m
@@ -145,6 +141,8 @@ spec:
       # With the default period, it fires before Symfony's garbage collection takes over after six hours.
       # A complete run leaves only records of transports that the resource does not prune.
       # The second clause reports a lasting hold, and excludes the causes that have their own alert.
+      # One run that reports it may only have started its marks. So a run must still report it a day later,
+      # or it must begin three times within eight days, over more than three days, while old records remain.
       expr: |-
         max by (cluster, namespace, exported_namespace, name) (
           (
@@ -152,13 +150,27 @@ spec:
             and messaginginbox_prune_next_run_timestamp_seconds
             unless messaginginbox_prune_last_complete == 1
           ) or (
-            time() - messaginginbox_prune_behind_since_timestamp_seconds > 7 * 86400
+            (
+              messaginginbox_prune_last_end_timestamp_seconds - messaginginbox_prune_behind_since_timestamp_seconds >= 86400
+              or (
+                max_over_time(max by (cluster, namespace, exported_namespace, name) (
+                  max_over_time(messaginginbox_prune_behind_since_timestamp_seconds[1h]))[8d:1h])
+                - min_over_time(max by (cluster, namespace, exported_namespace, name) (
+                  max_over_time(messaginginbox_prune_behind_since_timestamp_seconds[1h]))[8d:1h]) > 3 * 86400
+                and changes(max by (cluster, namespace, exported_namespace, name) (
+                  max_over_time(messaginginbox_prune_behind_since_timestamp_seconds[1h]))[8d:1h]) >= 2
+                and on (cluster, namespace, exported_namespace, name) (
+                  time() - messaginginbox_table_oldest_record_timestamp_seconds
+                    > messaginginbox_retention_prune_after_seconds + 7 * 86400
+                  and messaginginbox_prune_next_run_timestamp_seconds
+                )
+              )
+            )
             unless on (cluster, namespace, exported_namespace, name) (
               messaginginbox_condition_status{condition=~"RetentionSafe|DatabaseReachable|PruningHealthy|RecordsRenewed"} == 0
               or (messaginginbox_condition_status{condition="SchemaReady"} == 0
                 unless on (cluster, namespace, exported_namespace, name) messaginginbox_schema_inspected == 0)
-              or messaginginbox_warning{holds_deletion="true"}
-              or messaginginbox_warning{reason=~"AbandonedLease|UnreadableMessages"}
+              or messaginginbox_warning{reason="UnreadableMessages"}
             )
           )
         )

@@ -82,19 +82,13 @@ tests:
 - name: critical warnings alert unless they end soon or another critical alert covers them
   interval: 1m
   input_series:
-  - series: messaginginbox_warning{namespace="shop",name="orders",reason="RecordsLost",severity="critical",subject="",holds_deletion="false"}
+  - series: messaginginbox_warning{namespace="shop",name="orders",reason="RecordsLost",severity="critical",subject=""}
     values: _x5 1x20 stale
-  - series: messaginginbox_warning{namespace="shop",name="orders",reason="RenewalOverdue",severity="critical",subject="",holds_deletion="false"}
+  - series: messaginginbox_warning{namespace="shop",name="orders",reason="RenewalOverdue",severity="critical",subject=""}
     values: 1x20
-  - series: messaginginbox_warning{namespace="shop",name="orders",reason="ForeignPurge",severity="warning",subject="",holds_deletion="false"}
+  - series: messaginginbox_warning{namespace="shop",name="orders",reason="ForeignPurge",severity="warning",subject=""}
     values: 1x20
-  - series: messaginginbox_warning{namespace="shop",name="lowered",reason="PreviousRetention",severity="critical",subject="",holds_deletion="false"}
-    values: _x5 1x20 stale
-  - series: messaginginbox_warning{namespace="shop",name="refused",reason="PreviousRetention",severity="critical",subject="",holds_deletion="false"}
-    values: 1x20
-  - series: messaginginbox_condition_status{namespace="shop",name="refused",condition="RetentionSafe"}
-    values: 0x20
-  - series: messaginginbox_warning{namespace="staging",name="reset",reason="RecordsLost",severity="critical",subject="",holds_deletion="false"}
+  - series: messaginginbox_warning{namespace="staging",name="reset",reason="RecordsLost",severity="critical",subject=""}
     values: _x18 1x5 stale
   alert_rule_test:
   - {alertname: InboxRecordsAtRisk, eval_time: 19m, exp_alerts: []}
@@ -109,37 +103,29 @@ tests:
           For what happened and what to do, run:
           kubectl inbox status -n shop orders
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrecordsatrisk
-    - exp_labels: {severity: critical, namespace: shop, name: lowered, reason: PreviousRetention}
-      exp_annotations:
-        summary: Messages of inbox shop/lowered can be handled twice (PreviousRetention).
-        description: >-
-          The inbox has the critical warning PreviousRetention.
-          For what happened and what to do, run:
-          kubectl inbox status -n shop lowered
-        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrecordsatrisk
   - {alertname: InboxRecordsAtRisk, eval_time: 36m, exp_alerts: []}
 
 - name: other warnings name the current subject
   interval: 1m
   input_series:
-  - series: messaginginbox_warning{namespace="shop",name="orders",reason="WindowGrew",severity="warning",subject="transport mail",holds_deletion="false"}
+  - series: messaginginbox_warning{namespace="shop",name="orders",reason="ForeignPurge",severity="warning",subject="transport mail"}
     values: 1x9 stale
-  - series: messaginginbox_warning{namespace="shop",name="orders",reason="WindowGrew",severity="warning",subject="transport orders",holds_deletion="false"}
+  - series: messaginginbox_warning{namespace="shop",name="orders",reason="ForeignPurge",severity="warning",subject="transport orders"}
     values: _x10 1x10
-  - series: messaginginbox_warning{namespace="shop",name="orders",reason="UnreadableMessages",severity="warning",subject="row 3 of queue failed",holds_deletion="false"}
+  - series: messaginginbox_warning{namespace="shop",name="orders",reason="UnreadableMessages",severity="warning",subject="row 3 of queue failed"}
     values: 1x20
-  - series: messaginginbox_warning{namespace="shop",name="orders",reason="RecordsLost",severity="critical",subject="",holds_deletion="false"}
+  - series: messaginginbox_warning{namespace="shop",name="orders",reason="RecordsLost",severity="critical",subject=""}
     values: 1x20
   alert_rule_test:
   - {alertname: InboxWarning, eval_time: 14m, exp_alerts: []}
   - alertname: InboxWarning
     eval_time: 15m
     exp_alerts:
-    - exp_labels: {severity: warning, namespace: shop, name: orders, reason: WindowGrew}
+    - exp_labels: {severity: warning, namespace: shop, name: orders, reason: ForeignPurge}
       exp_annotations:
-        summary: Inbox shop/orders has a warning (WindowGrew).
+        summary: Inbox shop/orders has a warning (ForeignPurge).
         description: >-
-          The inbox has the warning WindowGrew for transport orders.
+          The inbox has the warning ForeignPurge for transport orders.
           For what happened and what to do, run:
           kubectl inbox status -n shop orders
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxwarning
@@ -155,9 +141,9 @@ tests:
 - name: unreadable messages fire one alert at either severity
   interval: 1m
   input_series:
-  - series: messaginginbox_warning{namespace="shop",name="orders",reason="UnreadableMessages",severity="warning",holds_deletion="false"}
+  - series: messaginginbox_warning{namespace="shop",name="orders",reason="UnreadableMessages",severity="warning"}
     values: 1x20
-  - series: messaginginbox_warning{namespace="shop",name="billing",reason="UnreadableMessages",severity="critical",holds_deletion="false"}
+  - series: messaginginbox_warning{namespace="shop",name="billing",reason="UnreadableMessages",severity="critical"}
     values: 1x20
   promql_expr_test:
   - expr: count by (name, alertname) (ALERTS{name!="",alertstate="firing"})
@@ -165,24 +151,6 @@ tests:
     exp_samples:
     - {labels: '{name="orders",alertname="InboxWarning"}', value: 1}
     - {labels: '{name="billing",alertname="InboxRecordsAtRisk"}', value: 1}
-
-- name: a warning that holds deletion fires one alert
-  interval: 1m
-  input_series:
-  - series: messaginginbox_warning{namespace="shop",name="orders",reason="UnreadableMessages",severity="critical",subject="row 3 of queue failed",holds_deletion="true"}
-    values: 1x90
-  - series: messaginginbox_condition_status{namespace="shop",name="orders",condition="PruningHealthy"}
-    values: 0x90
-  - series: messaginginbox_warning{namespace="shop",name="billing",reason="AbandonedLease",severity="warning",subject="lease 3f2a91bc07",holds_deletion="false"}
-    values: 1x90
-  - series: messaginginbox_condition_status{namespace="shop",name="billing",condition="PruningHealthy"}
-    values: 0x90
-  promql_expr_test:
-  - expr: count by (name, alertname) (ALERTS{name!=""})
-    eval_time: 90m
-    exp_samples:
-    - {labels: '{name="orders",alertname="InboxRecordsAtRisk"}', value: 1}
-    - {labels: '{name="billing",alertname="InboxWarning"}', value: 1}
 
 # Runs end at minutes 10 and 30. The relay of orders is restarted between them.
 - name: a stopped outbox relay alerts from one scan to the next, and a slow one does not
@@ -224,7 +192,7 @@ tests:
     values: -1x90
   - series: messaginginbox_table_size_bytes{namespace="shop",name="orders"}
     values: 3221225472x90
-  - series: messaginginbox_warning{namespace="shop",name="orders",reason="WindowGrew",severity="warning",subject="transport orders",holds_deletion="false"}
+  - series: messaginginbox_warning{namespace="shop",name="orders",reason="ForeignPurge",severity="warning",subject="transport orders"}
     values: 1x90
   - series: messaginginbox_condition_status{namespace="shop",name="unsafe",condition="PruningHealthy"}
     values: 0x90
@@ -270,71 +238,162 @@ tests:
           kubectl inbox status -n shop unseen -o wide
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningfails
 
-# Seven days have passed at minute 10. The manager restarts at minute 80.
-- name: a hold lasts for seven days
+# A run ends at minute 10, a day after the first that reported the hold. The manager restarts at minute 80.
+# The run that ends at minute 121 has caught up.
+- name: a lasting hold is still reported a day later
   interval: 1m
   input_series:
   - series: messaginginbox_prune_behind_since_timestamp_seconds{namespace="shop",name="orders",pod="a"}
-    values: -604200x80 stale
+    values: -85800x80 stale
+  - series: messaginginbox_prune_last_end_timestamp_seconds{namespace="shop",name="orders",pod="a"}
+    values: -3000x9 600x70 stale
   - series: messaginginbox_prune_behind_since_timestamp_seconds{namespace="shop",name="orders",pod="b"}
-    values: _x84 -604200x36
+    values: _x84 -85800x36 stale
+  - series: messaginginbox_prune_last_end_timestamp_seconds{namespace="shop",name="orders",pod="b"}
+    values: _x84 4200x36 7260x20
   - series: messaginginbox_prune_last_complete{namespace="shop",name="orders",pod="a"}
     values: 1x80 stale
   - series: messaginginbox_condition_status{namespace="shop",name="orders",condition="PruningHealthy"}
-    values: 1x120
-  - series: messaginginbox_prune_behind_since_timestamp_seconds{namespace="shop",name="recent"}
-    values: -518400x120
+    values: 1x140
+  # The first of weekly runs was six days ago.
+  - series: messaginginbox_prune_behind_since_timestamp_seconds{namespace="shop",name="weekly"}
+    values: -518400x140
+  - series: messaginginbox_prune_last_end_timestamp_seconds{namespace="shop",name="weekly"}
+    values: -518400x140
   # Another alert names the cause.
   - series: messaginginbox_prune_behind_since_timestamp_seconds{namespace="shop",name="unsafe"}
-    values: -604200x120
+    values: -85800x140
+  - series: messaginginbox_prune_last_end_timestamp_seconds{namespace="shop",name="unsafe"}
+    values: 600x140
   - series: messaginginbox_condition_status{namespace="shop",name="unsafe",condition="RetentionSafe"}
-    values: 0x120
+    values: 0x140
   - series: messaginginbox_prune_behind_since_timestamp_seconds{namespace="shop",name="unreachable"}
-    values: -604200x120
+    values: -85800x140
+  - series: messaginginbox_prune_last_end_timestamp_seconds{namespace="shop",name="unreachable"}
+    values: 600x140
   - series: messaginginbox_condition_status{namespace="shop",name="unreachable",condition="DatabaseReachable"}
-    values: 0x120
+    values: 0x140
   - series: messaginginbox_prune_behind_since_timestamp_seconds{namespace="shop",name="failing"}
-    values: -604200x120
+    values: -85800x140
+  - series: messaginginbox_prune_last_end_timestamp_seconds{namespace="shop",name="failing"}
+    values: 600x140
   - series: messaginginbox_condition_status{namespace="shop",name="failing",condition="PruningHealthy"}
-    values: 0x120
+    values: 0x140
   - series: messaginginbox_prune_behind_since_timestamp_seconds{namespace="shop",name="unrenewed"}
-    values: -604200x120
+    values: -85800x140
+  - series: messaginginbox_prune_last_end_timestamp_seconds{namespace="shop",name="unrenewed"}
+    values: 600x140
   - series: messaginginbox_condition_status{namespace="shop",name="unrenewed",condition="RecordsRenewed"}
-    values: 0x120
+    values: 0x140
   - series: messaginginbox_prune_behind_since_timestamp_seconds{namespace="shop",name="broken"}
-    values: -604200x120
+    values: -85800x140
+  - series: messaginginbox_prune_last_end_timestamp_seconds{namespace="shop",name="broken"}
+    values: 600x140
   - series: messaginginbox_condition_status{namespace="shop",name="broken",condition="SchemaReady"}
-    values: 0x120
+    values: 0x140
   - series: messaginginbox_prune_behind_since_timestamp_seconds{namespace="shop",name="unreadable"}
-    values: -604200x120
-  - series: messaginginbox_warning{namespace="shop",name="unreadable",reason="UnreadableMessages",holds_deletion="false"}
-    values: 1x120
-  - series: messaginginbox_prune_behind_since_timestamp_seconds{namespace="shop",name="held"}
-    values: -604200x120
-  - series: messaginginbox_warning{namespace="shop",name="held",reason="UnreadableMessages",holds_deletion="true"}
-    values: 1x120
-  - series: messaginginbox_prune_behind_since_timestamp_seconds{namespace="shop",name="abandoned"}
-    values: -604200x120
-  - series: messaginginbox_warning{namespace="shop",name="abandoned",reason="AbandonedLease",holds_deletion="false"}
-    values: 1x120
+    values: -85800x140
+  - series: messaginginbox_prune_last_end_timestamp_seconds{namespace="shop",name="unreadable"}
+    values: 600x140
+  - series: messaginginbox_warning{namespace="shop",name="unreadable",reason="UnreadableMessages"}
+    values: 1x140
   alert_rule_test:
-  - {alertname: InboxPruningBehind, eval_time: 70m, exp_alerts: []}
+  - {alertname: InboxPruningBehind, eval_time: 69m, exp_alerts: []}
   - alertname: InboxPruningBehind
-    eval_time: 71m
+    eval_time: 70m
     exp_alerts:
     - exp_labels: {severity: warning, namespace: shop, name: orders}
       exp_annotations:
         summary: Pruning of inbox shop/orders is behind.
         description: >-
-          The table has had expired records for at least 7d 1h 1m 0s.
+          The table has had expired records for at least 1d 0h 0m 0s.
           For the cause, run:
           kubectl inbox status -n shop orders -o wide
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningbehind
+  - {alertname: InboxPruningBehind, eval_time: 132m, exp_alerts: []}
   promql_expr_test:
   - expr: count_over_time(ALERTS{alertname="InboxPruningBehind",alertstate="firing"}[44m30s])
     eval_time: 2h
     exp_samples:
     - {labels: '{alertname="InboxPruningBehind",alertstate="firing",namespace="shop",name="orders",severity="warning"}', value: 45}
+
+# Days are slow to simulate, so two hours stand for the time between two restarts. Each restart is reported for one hour.
+# The marks of orders restart on five nights, and a run catches up at minute 600.
+- name: the marks keep restarting
+  interval: 1m
+  input_series:
+  - series: messaginginbox_prune_behind_since_timestamp_seconds{namespace="shop",name="orders",pod="a"}
+    values: -345600x59 stale _x59 -259200x59 stale _x59 -172800x59 stale _x59
+  - series: messaginginbox_prune_behind_since_timestamp_seconds{namespace="shop",name="orders",pod="b"}
+    values: _x360 -86400x59 stale _x59 0x59 stale _x59
+  - series: messaginginbox_table_oldest_record_timestamp_seconds{namespace="shop",name="orders"}
+    values: -3456000x599 -583200x40
+  - series: messaginginbox_retention_prune_after_seconds{namespace="shop",name="orders"}
+    values: 583200x640
+  - series: messaginginbox_prune_next_run_timestamp_seconds{namespace="shop",name="orders"}
+    values: 1x640
+  # The first run, and a changed window four days later.
+  - series: messaginginbox_prune_behind_since_timestamp_seconds{namespace="shop",name="twice"}
+    values: -345600x59 stale _x59 0x59 stale _x59
+  - series: messaginginbox_table_oldest_record_timestamp_seconds{namespace="shop",name="twice"}
+    values: -3456000x640
+  - series: messaginginbox_retention_prune_after_seconds{namespace="shop",name="twice"}
+    values: 583200x640
+  - series: messaginginbox_prune_next_run_timestamp_seconds{namespace="shop",name="twice"}
+    values: 1x640
+  # Three changes on one day.
+  - series: messaginginbox_prune_behind_since_timestamp_seconds{namespace="shop",name="edited"}
+    values: 0x59 stale _x59 7200x59 stale _x59 14400x59 stale _x59
+  - series: messaginginbox_table_oldest_record_timestamp_seconds{namespace="shop",name="edited"}
+    values: -3456000x640
+  - series: messaginginbox_retention_prune_after_seconds{namespace="shop",name="edited"}
+    values: 583200x640
+  - series: messaginginbox_prune_next_run_timestamp_seconds{namespace="shop",name="edited"}
+    values: 1x640
+  # One restart with daily runs, which then await a mark.
+  - series: messaginginbox_prune_behind_since_timestamp_seconds{namespace="shop",name="daily"}
+    values: -86400x120 stale
+  - series: messaginginbox_prune_last_end_timestamp_seconds{namespace="shop",name="daily"}
+    values: -86400x120 0x519
+  - series: messaginginbox_table_oldest_record_timestamp_seconds{namespace="shop",name="daily"}
+    values: -3456000x640
+  - series: messaginginbox_retention_prune_after_seconds{namespace="shop",name="daily"}
+    values: 583200x640
+  - series: messaginginbox_prune_next_run_timestamp_seconds{namespace="shop",name="daily"}
+    values: 1x640
+  - series: messaginginbox_prune_behind_since_timestamp_seconds{namespace="shop",name="suspended"}
+    values: -345600x59 stale _x59 -172800x59 stale _x59 0x59 stale _x59
+  - series: messaginginbox_table_oldest_record_timestamp_seconds{namespace="shop",name="suspended"}
+    values: -3456000x640
+  - series: messaginginbox_retention_prune_after_seconds{namespace="shop",name="suspended"}
+    values: 583200x640
+  - series: messaginginbox_prune_next_run_timestamp_seconds{namespace="shop",name="suspended"}
+    values: 1x250 stale
+  alert_rule_test:
+  - {alertname: InboxPruningBehind, eval_time: 8h59m, exp_alerts: []}
+  - alertname: InboxPruningBehind
+    eval_time: 9h
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, name: orders}
+      exp_annotations:
+        summary: Pruning of inbox shop/orders is behind.
+        description: >-
+          The table has had expired records for at least 4d 0h 0m 0s.
+          For the cause, run:
+          kubectl inbox status -n shop orders -o wide
+        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningbehind
+  - alertname: InboxPruningBehind
+    eval_time: 9h59m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, name: orders}
+      exp_annotations:
+        summary: Pruning of inbox shop/orders is behind.
+        description: >-
+          The table has had expired records for at least 4d 0h 0m 0s.
+          For the cause, run:
+          kubectl inbox status -n shop orders -o wide
+        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningbehind
+  - {alertname: InboxPruningBehind, eval_time: 10h11m, exp_alerts: []}
 
 # promtool's clock starts at 0: a record of -630000 expired 630000 - 604800 = 25200 s (7 h) before it.
 - name: expired records remain after a run
@@ -550,9 +609,9 @@ tests:
     values: 0x20
   - series: messaginginbox_schema_inspected{namespace="messaging-inbox-system",exported_namespace="billing",name="orders"}
     values: 0x20
-  - series: messaginginbox_warning{namespace="messaging-inbox-system",exported_namespace="billing",name="orders",reason="WindowGrew",severity="warning",subject="transport async",holds_deletion="false"}
+  - series: messaginginbox_warning{namespace="messaging-inbox-system",exported_namespace="billing",name="orders",reason="ForeignPurge",severity="warning",subject="transport async"}
     values: 1x20
-  - series: messaginginbox_warning{namespace="messaging-inbox-system",exported_namespace="shop",name="orders",reason="WindowGrew",severity="critical",subject="transport mail",holds_deletion="false"}
+  - series: messaginginbox_warning{namespace="messaging-inbox-system",exported_namespace="shop",name="orders",reason="ForeignPurge",severity="critical",subject="transport mail"}
     values: 1x20
   alert_rule_test:
   - alertname: InboxUnprotected
@@ -569,11 +628,11 @@ tests:
   - alertname: InboxRecordsAtRisk
     eval_time: 15m
     exp_alerts:
-    - exp_labels: {severity: critical, namespace: messaging-inbox-system, exported_namespace: shop, name: orders, reason: WindowGrew}
+    - exp_labels: {severity: critical, namespace: messaging-inbox-system, exported_namespace: shop, name: orders, reason: ForeignPurge}
       exp_annotations:
-        summary: Messages of inbox shop/orders can be handled twice (WindowGrew).
+        summary: Messages of inbox shop/orders can be handled twice (ForeignPurge).
         description: >-
-          The inbox has the critical warning WindowGrew for transport mail.
+          The inbox has the critical warning ForeignPurge for transport mail.
           For what happened and what to do, run:
           kubectl inbox status -n shop orders
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrecordsatrisk
@@ -582,9 +641,9 @@ tests:
 - name: same name in two clusters
   interval: 1m
   input_series:
-  - series: messaginginbox_warning{cluster="staging",namespace="shop",name="orders",reason="WindowGrew",severity="warning",subject="transport async",holds_deletion="true"}
+  - series: messaginginbox_warning{cluster="staging",namespace="shop",name="orders",reason="ForeignPurge",severity="warning",subject="transport async"}
     values: 1x120
-  - series: messaginginbox_warning{cluster="production",namespace="shop",name="orders",reason="WindowGrew",severity="critical",subject="transport mail",holds_deletion="false"}
+  - series: messaginginbox_warning{cluster="production",namespace="shop",name="orders",reason="ForeignPurge",severity="critical",subject="transport mail"}
     values: 1x120
   - series: messaginginbox_condition_status{cluster="production",namespace="shop",name="orders",condition="PruningHealthy"}
     values: 0x120
@@ -598,11 +657,11 @@ tests:
   - alertname: InboxRecordsAtRisk
     eval_time: 15m
     exp_alerts:
-    - exp_labels: {severity: critical, cluster: production, namespace: shop, name: orders, reason: WindowGrew}
+    - exp_labels: {severity: critical, cluster: production, namespace: shop, name: orders, reason: ForeignPurge}
       exp_annotations:
-        summary: Messages of inbox shop/orders can be handled twice (WindowGrew).
+        summary: Messages of inbox shop/orders can be handled twice (ForeignPurge).
         description: >-
-          The inbox has the critical warning WindowGrew for transport mail.
+          The inbox has the critical warning ForeignPurge for transport mail.
           For what happened and what to do, run:
           kubectl inbox status -n shop orders
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrecordsatrisk

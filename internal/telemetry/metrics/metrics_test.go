@@ -35,7 +35,7 @@ func fullSnapshot() *Snapshot {
 		},
 		Warnings: []Warning{
 			{Reason: "RecordsLost", Critical: true},
-			{Reason: "UnreadableMessages", Subject: "row 7 of queue failed", HoldsDeletion: true},
+			{Reason: "UnreadableMessages", Subject: "row 7 of queue failed"},
 		},
 		Pruning: Pruning{RowsDeleted: 77, LastDuration: new(1500 * time.Millisecond), LastEnd: at,
 			NextRun: at.Add(time.Minute), LastCutoff: at.Add(-194 * time.Hour), LastComplete: new(true), BehindSince: at},

@@ -42,7 +42,7 @@ type Pruning struct {
 	LastEnd, NextRun time.Time
 	// LastCutoff is the time before which the last run considered records expired.
 	LastCutoff time.Time
-	// BehindSince is the time since which a covered record has been a day older than PruneAfter.
+	// BehindSince is the time since which every run has reported a lasting hold.
 	BehindSince time.Time
 	// LastComplete reports whether the last run deleted all records that it could. It is nil before
 	// the first run.
