@@ -57,7 +57,7 @@ type DatabaseSpec struct {
 	MigrationSecretRef *SecretKeyReference `json:"migrationSecretRef,omitempty"`
 
 	// pruningSecretRef names the credentials of the role that prunes and renews records, and
-	// writes the retention lease. It needs SELECT, INSERT, UPDATE and DELETE on the inbox table.
+	// writes the lease row. It needs SELECT, INSERT, UPDATE and DELETE on the inbox table.
 	// Default: secretRef.
 	// +optional
 	PruningSecretRef *SecretKeyReference `json:"pruningSecretRef,omitempty"`

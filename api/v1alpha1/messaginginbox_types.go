@@ -58,8 +58,8 @@ type MessagingInboxList struct {
 // +kubebuilder:validation:XValidation:rule="self.transports.all(t, !has(t.dispatchesAfterCurrentBus) || sets.contains(self.transports.filter(o, has(o.outbox)).map(o, o.name), t.dispatchesAfterCurrentBus))",message="each transport in dispatchesAfterCurrentBus must be declared in spec.transports and have an outbox"
 type MessagingInboxSpec struct {
 	// suspend stops migrations, deletion and renewal, so Symfony may delete the records of
-	// waiting messages. The operator still reads the table, and writes its retention
-	// lease to the table. To stop only deletion, use pruning.suspend.
+	// waiting messages. The operator still reads the table.
+	// To stop only deletion, use pruning.suspend.
 	// +optional
 	Suspend bool `json:"suspend,omitempty"`
 

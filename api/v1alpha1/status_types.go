@@ -88,8 +88,8 @@ type RetentionStatus struct {
 	// applicationPeriod is the age at which Symfony deletes records, or Never. It must be at least required.
 	// +optional
 	ApplicationPeriod string `json:"applicationPeriod,omitempty"`
-	// pruneAfter is the age at which the operator deletes records: the longest of period, the required
-	// and previous retention, and the leases.
+	// pruneAfter is the age at which records expire: period, but at least required. A run keeps expired
+	// records for longer while they are on hold.
 	// +optional
 	PruneAfter *CompactDuration `json:"pruneAfter,omitempty"`
 }
@@ -141,7 +141,7 @@ type PlanStep struct {
 
 // TableStatus holds the table's size and age.
 type TableStatus struct {
-	// rows is PostgreSQL's own estimate of the number of records.
+	// rows is PostgreSQL's own estimate of the number of rows. It is 0 if there are only lease rows.
 	// +optional
 	Rows int64 `json:"rows"`
 	// bytes is the size of the table, including its indexes.

@@ -32,7 +32,7 @@ const ReservedTransportName = "messaginginbox.drill"
 // +kubebuilder:validation:Pattern=`^[^\x00-\x1f\x7f-\x9f]+$`
 type TransportName string
 
-// ReservedLeaseTransportName is the transport name under which retention leases are stored in the
+// ReservedLeaseTransportName is the transport name under which runs store the lease row in the
 // inbox table. No transport may be declared with it.
 const ReservedLeaseTransportName = "messaginginbox.lease"
 

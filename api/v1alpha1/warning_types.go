@@ -18,7 +18,7 @@ type Warning struct {
 	// the application is deleting records that are still needed.
 	// +optional
 	Critical bool `json:"critical,omitempty"`
-	// subject is the transport, queue row or lease that the warning is about.
+	// subject is the queue row, table or stream that the warning is about.
 	// +optional
 	Subject string `json:"subject,omitempty"`
 	// until is when the warning ends by itself. If unset, the message says what ends it.

@@ -247,7 +247,7 @@ spec:
                   pruningSecretRef:
                     description: |-
                       pruningSecretRef names the credentials of the role that prunes and renews records, and
-                      writes the retention lease. It needs SELECT, INSERT, UPDATE and DELETE on the inbox table.
+                      writes the lease row. It needs SELECT, INSERT, UPDATE and DELETE on the inbox table.
                       Default: secretRef.
                     properties:
                       key:
@@ -641,8 +641,8 @@ spec:
               suspend:
                 description: |-
                   suspend stops migrations, deletion and renewal, so Symfony may delete the records of
-                  waiting messages. The operator still reads the table, and writes its retention
-                  lease to the table. To stop only deletion, use pruning.suspend.
+                  waiting messages. The operator still reads the table.
+                  To stop only deletion, use pruning.suspend.
                 type: boolean
               table:
                 default: {}
@@ -1476,8 +1476,8 @@ spec:
                     type: string
                   pruneAfter:
                     description: |-
-                      pruneAfter is the age at which the operator deletes records: the longest of period, the required
-                      and previous retention, and the leases.
+                      pruneAfter is the age at which records expire: period, but at least required. A run keeps expired
+                      records for longer while they are on hold.
                     type: string
                   required:
                     description: |-
@@ -1538,7 +1538,7 @@ spec:
                     type: string
                   rows:
                     description: rows is PostgreSQL's own estimate of the number of
-                      records.
+                      rows. It is 0 if there are only lease rows.
                     format: int64
                     type: integer
                   uncoveredTransports:
@@ -1633,7 +1633,7 @@ spec:
                         has an entry for each.
                       type: string
                     subject:
-                      description: subject is the transport, queue row or lease that
+                      description: subject is the queue row, table or stream that
                         the warning is about.
                       type: string
                     until:

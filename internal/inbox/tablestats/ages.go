@@ -29,7 +29,7 @@ const (
 		FROM (%s) AS ends (transport, id, oldest, newest, low, high) ORDER BY newest DESC, transport`
 )
 
-// ReadAges returns the oldest and newest record times, ignoring retention leases, and the oldest record of
+// ReadAges returns the oldest and newest record times, ignoring lease rows, and the oldest record of
 // each covered transport. It reads the ends of each transport in Symfony's index. Without that index, or
 // with too many transports, it returns unknown ages instead of scanning the table. A timestamp without
 // time zone is interpreted as UTC.
