@@ -3,14 +3,11 @@
 package cli
 
 import (
-	"encoding/json"
 	"os"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/wait"
 )
@@ -22,10 +19,7 @@ func createInboxWithWarnings(t *testing.T) *v1alpha1.MessagingInbox {
 	inbox := createInbox(t, newNamespace(t), "orders")
 	inbox.Status.Warnings = []v1alpha1.Warning{
 		{Reason: v1alpha1.ReasonRecordsLost, Message: "Records are gone.", Critical: true, ID: testLoss},
-		{Reason: v1alpha1.ReasonLeaseUnwritable, Message: "The lease cannot be written."},
-	}
-	inbox.Status.Retention = &v1alpha1.RetentionStatus{
-		OtherLeases: []v1alpha1.Lease{{ID: testLease, Expires: inbox.CreationTimestamp}},
+		{Reason: v1alpha1.ReasonUnreadableMessages, Message: "A message has no readable id."},
 	}
 	must.Succeed(t, kubeClient(t).Status().Update(t.Context(), inbox))
 	return inbox
@@ -38,10 +32,9 @@ func TestAcknowledge_ChangesNothingWithoutCurrentID(t *testing.T) {
 		return runPlugin(t, append([]string{"acknowledge", "-n", inbox.Namespace, "orders"}, id...)...)
 	}
 	list := run().must(t, exitDone, "Records are gone.", "recreate a dropped table", "-n "+inbox.Namespace+" orders "+testLoss+"\n")
-	must.Equal(t, strings.Contains(list.stdout, v1alpha1.ReasonLeaseUnwritable), false, "a warning without an id is listed")
+	must.Equal(t, strings.Contains(list.stdout, v1alpha1.ReasonUnreadableMessages), false, "a warning without an id is listed")
 	run("lost-20250101-000000").must(t, exitFailure, `no warning with the id "lost-20250101-000000"`)
 	run("").must(t, exitFailure, `no warning with the id ""`)
-	run(testLease).must(t, exitFailure, "lease "+testLease+" is still being refreshed")
 	must.Equal(t, reread(t, inbox).ResourceVersion, inbox.ResourceVersion)
 }
 
@@ -59,28 +52,5 @@ func TestAcknowledge_ExplainsAnnotatesAndWaits(t *testing.T) {
 		inbox.Status.Warnings = inbox.Status.Warnings[1:]
 		must.Succeed(t, kubeClient(t).Status().Update(t.Context(), inbox))
 	}).must(t, exitDone, "Records are gone.\nAcknowledging ends the warning", "the warning has ended\n")
-}
-
-func TestAcknowledge_AcceptsRevertedChange(t *testing.T) {
-	t.Parallel()
-	const id = "reverted-20260521-040001"
-	inbox := createInbox(t, newNamespace(t), "orders")
-	state := policy.Evaluate(inbox, &policy.Facts{}, time.Now()).State
-	storeReverted := func(reverted *policy.PreviousRetention) {
-		state.Reverted = reverted
-		inbox = reread(t, inbox)
-		inbox.Status.WorkingState = string(must.Get(json.Marshal(state)).Or(t))
-		must.Succeed(t, kubeClient(t).Status().Update(t.Context(), inbox))
-	}
-	storeReverted(&policy.PreviousRetention{Required: 4000 * time.Hour, Until: time.Date(2026, 5, 21, 4, 0, 1, 0, time.UTC)})
-	run := func(arguments ...string) outcome {
-		return runPlugin(t, append([]string{"acknowledge", "-n", inbox.Namespace, "orders"}, arguments...)...)
-	}
-
-	run().must(t, exitDone, "only the reverted spec requires", " orders "+id+"\n")
-	run("reverted-20250101-000000").must(t, exitFailure, "no warning with the id")
-	run(id, "--timeout", "0s").must(t, exitTimeLimit, "has not ended after 0s")
-	must.Equal(t, reread(t, inbox).Annotations[v1alpha1.AcknowledgeAnnotation], id)
-	storeReverted(nil)
-	run().must(t, exitDone, "has no warning that can be acknowledged")
+	runPlugin(t, "acknowledge", "-n", inbox.Namespace, "orders").must(t, exitDone, "has no warning that can be acknowledged")
 }

@@ -14,7 +14,6 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/test/support/backdate"
 	"github.com/messaginginbox/operator/test/support/consumer"
 	"github.com/messaginginbox/operator/test/support/manifests"
@@ -64,12 +63,6 @@ var situations = map[string]struct {
 	"renamed resource": {simpleTransports, func(s *shop) {
 		m := s.handleAndKeep("php-plain", "messenger_messages", "failed")
 		s.name = "renamed"
-		s.wait(8)
-		s.redeliver(m)
-	}},
-	"rebuilt cluster": {simpleTransports, func(s *shop) {
-		m := s.handleAndKeep("php-plain", "messenger_messages", "failed")
-		s.flags = []string{"--lease", lease.ID("the new namespace's UID", s.name)}
 		s.wait(8)
 		s.redeliver(m)
 	}},
@@ -149,7 +142,7 @@ func TestPrune_DeletesRecordOfUnseenMessageOnlyWithPeriod(t *testing.T) {
 	}
 }
 
-// A lease that claimed the maxAge would postpone the period for almost a year.
+// A lease row whose keep covered the maxAge would postpone the period for almost a year.
 func TestPrune_AppliesAddedPeriodAtOnceDespiteLongMaxAge(t *testing.T) {
 	t.Parallel()
 	const transports = `transports: [{name: async, type: doctrine, failureTransport: failed},

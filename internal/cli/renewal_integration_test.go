@@ -10,17 +10,11 @@ import (
 	"testing/fstest"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/inbox/leasetable"
-
 	"github.com/redis/go-redis/v9"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/broker/dsn"
-	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/manifest"
 	"github.com/messaginginbox/operator/internal/pruner"
-	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/internal/run/runner"
 	"github.com/messaginginbox/operator/internal/standalone"
@@ -95,20 +89,6 @@ func mustHaveRecords(t *testing.T, url string, all, renewed int64) {
 		"renewed records")
 }
 
-// editScanState modifies the scan state stored by the reported run, to simulate elapsed time.
-func editScanState(t *testing.T, url, spec string, report pruner.Report, edit func(*redelivery.ScanState)) {
-	t.Helper()
-	conn, config := pgtest.Connect(t, url), pruneConfig(t, spec).Prune
-	table := leasetable.New(publicTable(), must.Get(dbschema.Inspect(t.Context(), conn, publicTable())).Or(t))
-	must.Succeed(t,
-		table.AdvanceScan(t.Context(), conn, config.Lease, config.Renewal.Scope, []dsn.Source{report.Scan.Queues[0].Source},
-			func(state redelivery.ScanState, _ time.Time) redelivery.ScanState {
-				must.Equal(t, state.HoldUntil.After(state.LastScan), true, "the run has stored a hold")
-				edit(&state)
-				return state
-			}, lease.Completeness{}))
-}
-
 func TestPrune_RenewsWaitingMessageAndDeletesTheRest(t *testing.T) {
 	t.Parallel()
 	broker := brokers.RunRedis(t)
@@ -122,17 +102,16 @@ func TestPrune_RenewsWaitingMessageAndDeletesTheRest(t *testing.T) {
 			t.Parallel()
 			url, spec := seedInbox(t, pgtest.Shared(t).NewDatabase(t)), withFailureQueue(test.failed)
 			env := "INBOX_QUEUE_FAILED_URL=" + test.queueURL
-			first := func() pruner.Report {
-				return pruneWith(t, url, spec, env).must(t, exitDone, pruner.ReasonHeld).report(t)
-			}
-			if test.queueURL == "" {
+			marksBeforeDeletion := 2
+			if test.queueURL == "" { // Its scans are snapshots.
 				seedTable(t, url)
-				first()
-				time.Sleep(4 * time.Second) // The hold is twice maxHandlerTime, plus margin and rounding.
-			} else { // The hold would last days.
-				editScanState(t, url, spec, first(), func(s *redelivery.ScanState) { s.HoldUntil = s.LastScan })
+				marksBeforeDeletion = 1
 			}
-			mustHaveRecords(t, url, 1000, 1)
+			for range marksBeforeDeletion {
+				pruneWith(t, url, spec, env).must(t, exitDone, pruner.ReasonHeld)
+				mustHaveRecords(t, url, 1000, 1)
+				backdate.Leases(t, url, 3*day)
+			}
 
 			must.Equal(t, pruneWith(t, url, spec, env).must(t, exitDone).report(t).RowsDeleted, 999)
 			// Symfony collects garbage, and then the message is retried.
@@ -168,16 +147,16 @@ func TestPrune_DeletesFromCronAndFailsAfterMissedDeadline(t *testing.T) {
 	for days, want := range map[int]struct {
 		code int
 		text []string
-	}{1: {exitDone, nil}, 7: {exitFailure, []string{"renewal was due at", "missedDeadline"}}} {
+	}{1: {exitDone, nil}, 7: {exitFailure, []string{"renewal was due at", "missedDeadline", "audit --list"}}} {
 		url, spec := newApplication(t), withFailureQueue(inInboxDatabase)
-		editScanState(t, url, spec, pruneWith(t, url, spec).report(t), func(s *redelivery.ScanState) {
-			s.LastScan, s.HoldUntil = s.LastScan.AddDate(0, 0, -days), s.HoldUntil.AddDate(0, 0, -days)
-		})
+		pruneWith(t, url, spec).must(t, exitDone)
+		backdate.Leases(t, url, time.Duration(days)*day)
 		pgtest.ExecuteAt(t, url, `UPDATE messenger_inbox SET handled_at = now() - interval '1 day' WHERE message_id = '42'`)
 		report := pruneWith(t, url, spec).must(t, want.code, want.text...).report(t)
 		must.Equal(t, report.Scan.RecordsRenewed, 1, days)
 		must.Equal(t, report.RowsDeleted, 999, days)
 		must.Equal(t, report.Result == pruner.ResultDone, want.code == exitDone, days, report.Result)
+		pruneWith(t, url, spec).must(t, exitDone)
 	}
 }
 
@@ -207,7 +186,7 @@ func TestPrune_DryRunCountsWhilePruningIsSuspended(t *testing.T) {
 	finish(t, command(url, "prune", "--dry-run", "-f", file), nil).
 		must(t, exitDone, "Would renew 1 ", "Would delete 1000 ", "upper bound", "ignores renewal and holds")
 	mustHaveRecords(t, url, 1000, 0)
-	must.Equal(t, pgtest.ValueAt[int](t, url, "SELECT count(*) FROM messenger_inbox"), 1000, "rows, including leases")
+	must.Equal(t, pgtest.ValueAt[int](t, url, "SELECT count(*) FROM messenger_inbox"), 1000, "rows, including lease rows")
 }
 
 func TestPrune_WorksAndThenFailsUnlessReady(t *testing.T) {
@@ -240,19 +219,6 @@ func TestPrune_FailsIfQueueTablesCannotBeListed(t *testing.T) {
 	o := pruneWith(t, role.URL, "discardsFailedMessages: true, transports: [{name: orders, type: amqp}]").must(t, exitRefused)
 	must.Contain(t, o.stderr, "arraycontains")
 	mustHaveRecords(t, url, 1000, 0)
-}
-
-func TestPrune_FailsOnceAfterPauseThatAnotherWriterCovered(t *testing.T) {
-	t.Parallel()
-	url, spec := newApplication(t), withFailureQueue(inInboxDatabase)
-	pruneWith(t, url, spec).must(t, exitDone)
-	for range 2 {
-		backdate.Leases(t, url, 4*24*time.Hour)
-		finish(t, command(url, pruneArgs(t, spec, "--lease", testLease)...), nil).must(t, exitDone)
-	}
-	pruneWith(t, url, spec).must(t, exitFailure, "only if another writer scanned the same queues throughout", "audit --list")
-	finish(t, command(url, "check", "-f", writeManifest(t, spec)), nil).must(t, exitDone, "RecordsProtected   True")
-	pruneWith(t, url, spec).must(t, exitDone)
 }
 
 func TestPrune_RenewsWhileDatabaseForbidsDeletion(t *testing.T) {
@@ -313,19 +279,6 @@ func TestPrune_RenewsFromCopyOnlyIfDeclared(t *testing.T) {
 	mustHaveRecords(t, url, 1000, 1)
 }
 
-func TestPrune_QuietReportsChangeOfQueues(t *testing.T) {
-	t.Parallel()
-	url := newApplication(t)
-	file := writeManifest(t, withFailureQueue(inInboxDatabase))
-	prune := func() string {
-		return finish(t, command(url, "prune", "--quiet", "-f", file), nil).must(t, exitDone).stdout
-	}
-	must.Equal(t, prune(), "", "first run")
-	pgtest.ExecuteAt(t, url, "CREATE TABLE monday (LIKE messenger_messages INCLUDING ALL)")
-	must.Contain(t, prune(), "public.monday", "The scanned queues have changed, which restarts the hold.")
-	must.Equal(t, prune(), "", "same queues")
-}
-
 func TestPrune_JobFindsTableWithObservingRole(t *testing.T) {
 	t.Parallel()
 	url := newApplication(t)
@@ -347,9 +300,7 @@ func TestPrune_MeetsDeadlineWithoutStream(t *testing.T) {
 	report := pruneWith(t, url, spec, env).must(t, exitFailure, "messenger:setup-transports").report(t)
 	must.Equal(t, report.Scan.UnreadableMessagesAndSources, 1)
 	mustHaveRecords(t, url, 1000, 0)
-	conn := pgtest.Connect(t, url)
-	table := leasetable.New(publicTable(), must.Get(dbschema.Inspect(t.Context(), conn, publicTable())).Or(t))
-	must.Contain(t, strings.Join(must.Get(table.Read(t.Context(), conn)).Or(t).RowIDs, "\n"), " last=") // The scan is stored.
+	must.Equal(t, len(leaseRows(t, url)), 1, "stored scans")
 }
 
 func TestPrune_ScansOtherQueuesIfOneHasNoURL(t *testing.T) {
@@ -359,7 +310,7 @@ func TestPrune_ScansOtherQueuesIfOneHasNoURL(t *testing.T) {
 		{name: mails, type: doctrine, failureTransport: broken}, {name: failed, type: doctrine, inbox: false},
 		{name: broken, inbox: false, `+inRedis+`}], `).must(t, exitFailure, "INBOX_QUEUE_BROKEN_URL is unset or empty")
 	mustHaveRecords(t, url, 1000, 1)
-	must.Equal(t, pgtest.ValueAt[int](t, url, "SELECT count(*) FROM messenger_inbox WHERE message_id LIKE '% scan %'"), 0, "stored scans")
+	must.Equal(t, len(leaseRows(t, url)), 0, "stored scans")
 }
 
 func TestPrune_FailsOnIncompleteScan(t *testing.T) {
@@ -432,7 +383,7 @@ func TestCheck_ScansWithoutWriting(t *testing.T) {
 	finish(t, command(url, "check", "-f", writeManifest(t, withFailureQueue(inInboxDatabase))), nil).
 		must(t, exitDone, "public.messenger_messages", "Records to renew: 1")
 	mustHaveRecords(t, url, 1000, 0)
-	must.Equal(t, recordsLeft(t, url), 1000, "rows, including leases")
+	must.Equal(t, recordsLeft(t, url), 1000, "rows, including lease rows")
 }
 
 func TestCheck_FailsOnIncompleteScan(t *testing.T) {
@@ -524,22 +475,15 @@ func TestPrune_RenewsDuplicateInWorkQueueOfScannedTable(t *testing.T) {
 	}
 }
 
-func TestCheck_ReportsOverdueRenewalOnlyWithLease(t *testing.T) {
+func TestCheck_IgnoresEarlierRuns(t *testing.T) {
 	t.Parallel()
 	url, file := newApplication(t), writeManifest(t, withFailureQueue(inInboxDatabase))
-	run := func(arguments ...string) outcome {
-		return finish(t, command(url, append(arguments, "-f", file)...), nil)
+	check := func() string {
+		return finish(t, command(url, "check", "-f", file), nil).must(t, exitDone, "RecordsRenewed     Unknown").stdout
 	}
-	run("check").must(t, exitDone, "RecordsRenewed     Unknown")
-	run("check", "--lease", testLease).must(t, exitDone, "RecordsRenewed     Unknown")
-	run("prune").must(t, exitDone)
-	run("prune", "--lease", testLease).must(t, exitDone)
-	run("check", "--lease", testLease).must(t, exitDone, "RecordsRenewed     True")
-
-	backdate.Leases(t, url, 8*24*time.Hour)
-	o := run("check").must(t, exitDone, "RecordsRenewed     Unknown",
-		"(this manifest) last scanned its queues at 2", "Lease "+testLease+" last scanned its queues at 2")
-	must.Equal(t, strings.Contains(o.stdout, v1alpha1.ReasonRenewalOverdue), false, o.stdout)
-	must.Contain(t, run("check", "--lease", testLease).must(t, exitFailure).stderr,
-		"inbox: orders has missed its renewal deadline (RenewalOverdue): Renewal was due at")
+	check()
+	pruneFile(t, url, file).must(t, exitDone)
+	check()
+	backdate.Leases(t, url, 8*day)
+	must.Equal(t, strings.Contains(check(), v1alpha1.ReasonRenewalOverdue), false, "the check reports the pause")
 }

@@ -63,7 +63,7 @@ func TestPrune_RenewsFromNamedTable(t *testing.T) {
 	}
 }
 
-func TestPrune_HoldsDeletionForUnreadableNamedTable(t *testing.T) {
+func TestPrune_DeletesNothingWithUnreadableNamedTable(t *testing.T) {
 	t.Parallel()
 	const noUsage = "REVOKE USAGE ON SCHEMA archive FROM {role}"
 	for name, test := range map[string]struct {
@@ -142,9 +142,10 @@ func TestPrune_TreatsOtherRedisDatabaseAsOtherQueue(t *testing.T) {
 		backdate.Leases(t, url, 2*24*time.Hour)
 		pgtest.ExecuteAt(t, url, "UPDATE messenger_inbox SET handled_at = handled_at - interval '2 days' WHERE consumer = 'orders'")
 	}
-	must.Equal(t, run("?dbindex=0", "prune").report(t).Scan.QueuesChanged, false, "with database 0 stated")
+	run("?dbindex=0", "prune")
+	must.Equal(t, len(leaseRows(t, url)), 1, "lease rows with database 0 stated")
 
-	corrected := run("?dbindex=1", "prune").report(t)
+	run("?dbindex=1", "prune")
 	must.Contain(t, run("?dbindex=1", "audit", "--list").stdout, `"`+string(audit.Unknown)+`"`)
-	must.Equal(t, corrected.Scan.QueuesChanged, true, "with database 1")
+	must.Equal(t, len(leaseRows(t, url)), 2, "lease rows with database 1")
 }

@@ -53,7 +53,7 @@ func TestStream_KeepsCommandsOnOneLine(t *testing.T) {
 	}
 	for _, command := range []string{
 		"kubectl inbox acknowledge -n shop orders late-1",
-		"inbox release-lease 0123456789 -f inbox.yaml",
+		"inbox prune -f inbox.yaml --dry-run",
 		"inbox migrate --dry-run",
 		"--ignore inbox-without-transaction",
 		"bin/console debug:config messenger --env=prod",
