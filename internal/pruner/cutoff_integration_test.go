@@ -12,7 +12,6 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
@@ -55,7 +54,7 @@ func TestPrune_KeepsRecordAtCutoff(t *testing.T) {
 				i.exec(`INSERT INTO messenger_inbox VALUES ('orders', $1, '`+at+`')`, fmt.Sprint(n))
 			}
 			i.pruneBefore(c.cutoff)
-			left, kept := i.count(), i.number(`SELECT count(*) FROM messenger_inbox WHERE message_id::int >= $1`, len(c.expired))
+			left, kept := i.count(), i.number(`SELECT count(*) FROM messenger_inbox WHERE CASE consumer WHEN 'orders' THEN message_id::int >= $1 END`, len(c.expired))
 			if left != int64(len(c.kept)) || kept != left {
 				t.Errorf("%d records are left, %d of those that must stay; want %d", left, kept, len(c.kept))
 			}
@@ -72,7 +71,7 @@ func TestPrune_IgnoresServerAndSessionTimeZone(t *testing.T) {
 			i.exec(`ALTER DATABASE ` + pgx.Identifier{i.conn.Config().Database}.Sanitize() + ` SET TimeZone = '` + zone + `'`)
 			i.exec(`INSERT INTO messenger_inbox VALUES ('orders', 'expired', now() - interval '7 days 2 s'),
 				('orders', 'kept', now() - interval '6 days 23:55')`)
-			i.scannedAgo(blue, time.Minute)
+			i.markedAgo(o, time.Minute)
 			conn := i.connect(i.url)
 			pgtest.Execute(t, conn, "SET TimeZone = '"+zone+"'")
 
@@ -92,7 +91,7 @@ func TestPrune_RenewsButKeepsTimestamptzUntilAltered(t *testing.T) {
 			t.Parallel()
 			i := newInboxOf(t, defaultContract, "timestamptz")
 			o := i.seedApplication()
-			i.scannedAgo(blue, time.Minute)
+			i.markedAgo(o, time.Minute)
 			worker := i.connect(i.url)
 			// Symfony writes UTC without an offset, which PostgreSQL reads in the worker's time zone.
 			pgtest.Execute(t, worker, "SET TimeZone = '"+zone+"'",
@@ -111,28 +110,25 @@ func TestPrune_RenewsButKeepsTimestamptzUntilAltered(t *testing.T) {
 	}
 }
 
-func TestPrune_KeepsRecordsForLongerLease(t *testing.T) {
+func TestPrune_KeepsRecordsForLongerKeep(t *testing.T) {
 	t.Parallel()
 	const hour = time.Hour
-	for name, test := range map[string]struct{ leased, want time.Duration }{
-		"no lease":    {0, 162 * hour},
-		"short lease": {150 * hour, 162 * hour},
-		"long lease":  {200 * hour, 200 * hour},
+	for name, test := range map[string]struct{ keep, want time.Duration }{
+		"no other row": {0, 162 * hour},
+		"short keep":   {150 * hour, 162 * hour},
+		"long keep":    {200 * hour, 200 * hour},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			i := newInbox(t)
 			i.exec(`INSERT INTO messenger_inbox SELECT 'orders', n::text, now() - n * interval '1 hour' - interval '1 minute'
 				FROM generate_series(0, 240) AS n`)
-			if test.leased > 0 {
-				i.publish(green, test.leased, "orders")
+			if test.keep > 0 {
+				i.storeKeep(test.keep)
 			}
 			o := i.options()
 			o.Retention, o.Required = 162*hour, 47*hour
 			i.expect(i.prune(o), ResultDone, ReasonCompleted, 241-int64(test.want/hour))
-
-			i.publish(green, lease.Unbounded, "orders")
-			i.expect(i.prune(o), ResultRefused, ReasonLeaseUnbounded, 0)
 		})
 	}
 }

@@ -13,7 +13,7 @@ import (
 //   - {batch} selects expired records of covered transports. PostgreSQL evaluates it again for a
 //     record that is updated concurrently, so a renewed record is kept.
 //   - {cutoff_read_at} stops the deletion if the clock was set back: the cutoff may then be wrong.
-//   - {unknown_lease} is true if the table has a lease that the run has not evaluated.
+//   - {unknown_lease} is true if the table has a lease row that the run has not evaluated.
 //   - {table_unchanged} is tableUnchangedSQL.
 //
 // PostgreSQL evaluates the last three once per statement.

@@ -108,7 +108,7 @@ func TestPrune_FailsWhenRowLevelSecurityIsEnabled(t *testing.T) {
 	t.Parallel()
 	i := newInbox(t)
 	i.fill(3000, week+24*time.Hour)
-	role := i.as(`GRANT SELECT, DELETE ON messenger_inbox TO {role}`)
+	role := i.as(`GRANT SELECT, INSERT, UPDATE, DELETE ON messenger_inbox TO {role}`)
 	o := i.options()
 	o.BatchSize = 100
 	report, err := Prune(context.Background(), i.connect(role.URL), o, func(p Progress) {

@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/inbox/leasetable"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -94,9 +95,10 @@ func (i *inbox) number(query string, arguments ...any) int64 {
 	return pgtest.Value[int64](i.t, i.conn, query, arguments...)
 }
 
+// count returns the number of records, which excludes lease rows.
 func (i *inbox) count() int64 {
 	i.t.Helper()
-	return i.number("SELECT count(*) FROM " + i.table)
+	return i.number("SELECT count(*) FROM " + i.table + " WHERE " + leasetable.IsRecord)
 }
 
 // options returns the default test options. The time limit is generous, because a run yields on a

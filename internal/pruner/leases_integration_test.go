@@ -9,120 +9,190 @@ import (
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/inbox/leasetable"
-
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/inbox/leasetable"
 	"github.com/messaginginbox/operator/test/support/backdate"
 	"github.com/messaginginbox/operator/test/support/must"
 )
-
-// Lease ids of two resources.
-const blue, green = "3f2a91bc07", "a1b2c3d4e5"
 
 func (i *inbox) leases() leasetable.Table {
 	i.t.Helper()
 	return leasetable.New(i.contract, must.Get(dbschema.Inspect(i.t.Context(), i.conn, i.contract)).Or(i.t))
 }
 
-// publish writes a lease without scanned queues, as a manager does.
-func (i *inbox) publish(id string, retention time.Duration, transports ...string) {
+func (i *inbox) leaseRows() []lease.Row {
 	i.t.Helper()
-	claim := lease.Claim{ID: id, Transports: transports, Retention: retention}
-	must.Succeed(i.t, i.leases().Publish(i.t.Context(), i.conn, claim))
+	return must.Get(i.leases().Read(i.t.Context(), i.conn)).Or(i.t).Rows
 }
 
-func TestPrune_HonorsOtherLeasesUntilTheyExpire(t *testing.T) {
-	t.Parallel()
-	i := newInbox(t)
-	const expired = 1500
-	i.fill(expired, week+time.Hour)
-	i.exec("UPDATE messenger_inbox SET handled_at = now() - interval '250 hours'") // Only the lease requires them.
-	i.exec("INSERT INTO messenger_inbox VALUES ('orders', 'young', now())")
-	i.publish(green, 300*time.Hour, "orders", "mail")
-	leased := i.options()
-	leased.Lease = blue
-
-	postponed := i.prune(leased)
-	i.expect(postponed, ResultDone, ReasonCompleted, 0)
-	must.Contain(t, postponed.Message, "because lease "+green+" requires them")
-	manual := i.options()
-	manual.Transports = []string{"orders"}
-	i.expect(i.prune(manual), ResultDone, ReasonCompleted, 0)
-	manual.DryRun = true
-	i.expect(i.prune(manual), ResultDone, ReasonCompleted, 0)
-
-	unshared := i.options()
-	unshared.Transports = []string{"reports"}
-	i.expect(i.prune(unshared), ResultDone, ReasonCompleted, 0)
-
-	backdate.Leases(t, i.url, 15*24*time.Hour) // longer than the retention plus the grace period
-	i.expect(i.prune(leased), ResultDone, ReasonCompleted, expired+2)
-	if left := i.number("SELECT count(*) FROM messenger_inbox WHERE consumer = $1", lease.TransportName); left != 0 {
-		t.Errorf("%d expired leases are left", left)
+// leaseRow returns the only lease row.
+func (i *inbox) leaseRow() lease.Row {
+	i.t.Helper()
+	rows := i.leaseRows()
+	if len(rows) != 1 {
+		i.t.Fatalf("the table has %d lease rows, want 1", len(rows))
 	}
+	return rows[0]
 }
 
-func TestPrune_DoesNotTreatLeasesAsRecords(t *testing.T) {
+// leaseIDs returns the ids of all lease rows, one on each line.
+func (i *inbox) leaseIDs() string {
+	i.t.Helper()
+	ids := lease.Set{Rows: i.leaseRows()}.IDs()
+	slices.Sort(ids)
+	return strings.Join(ids, "\n")
+}
+
+// plant inserts a lease row.
+func (i *inbox) plant(id string, age time.Duration) {
+	i.t.Helper()
+	i.exec("INSERT INTO messenger_inbox VALUES ($1, $2, date_trunc('second', now() - $3::interval))", lease.TransportName, id, age)
+}
+
+// storeKeep writes the row of another manifest that has nothing to scan.
+func (i *inbox) storeKeep(keep time.Duration) {
+	i.t.Helper()
+	must.Get(i.leases().Record(i.t.Context(), i.conn, lease.Rule{Required: keep}, lease.Scan{})).Or(i.t)
+}
+
+func TestPrune_HonorsKeepOfOtherRowUntilItExpires(t *testing.T) {
 	t.Parallel()
 	i := newInbox(t)
-	i.publish(green, 100*time.Hour, "orders")
-	backdate.Leases(t, i.url, 8*24*time.Hour) // green has expired
-	i.publish(blue, week, "orders", "mail")
-	backdate.Leases(t, i.url, 8*24*time.Hour) // blue is valid for another day
-	o := i.options()
-	o.Lease = blue
+	i.fill(1500, week+time.Hour)
+	i.exec("INSERT INTO messenger_inbox VALUES ('orders', 'young', now())")
+	i.storeKeep(3 * week)
+	expires := i.leaseRow().Expires()
+
+	report := i.prune(i.options())
+	i.expect(report, ResultDone, ReasonCompleted, 0)
+	must.Contain(t, report.Message, "Until "+instant(expires), "504h (21d)")
+	dry := i.options()
+	dry.DryRun = true
+	i.expect(i.prune(dry), ResultDone, ReasonCompleted, 0)
+
+	backdate.Leases(t, i.url, 3*week-time.Hour)
+	i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 0)
+	backdate.Leases(t, i.url, time.Hour)
+	i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 1500)
+	must.Equal(t, i.leaseRow().Keep, week)
+}
+
+func TestPrune_PrintsDeleteForRowThatWithholdsRecords(t *testing.T) {
+	t.Parallel()
+	i, o := newApplication(t)
+	i.markedAgo(o, time.Minute)
+	own := i.leaseIDs()
+	i.storeKeep(3 * week)
 	report := i.prune(o)
-	i.expect(report, ResultDone, ReasonCompleted, 1)
+	i.expect(report, ResultDone, ReasonCompleted, 0)
+	must.Contain(t, report.Message, "If that manifest no longer runs")
+
+	_, statement, _ := strings.Cut(report.Message, "run: ")
+	i.exec(statement)
+	must.Equal(t, i.leaseRow().Key, lease.Decode(own, time.Time{}).Key)
+	i.expect(i.prune(o), ResultDone, ReasonCompleted, 999)
+}
+
+func TestPrune_IgnoresMarksOfOtherRow(t *testing.T) {
+	t.Parallel()
+	i, o := newApplication(t)
+	i.expect(i.prune(o), ResultDone, ReasonHeld, 0)
+	i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 999)
+}
+
+func TestPrune_DoesNotTreatLeaseRowsAsRecords(t *testing.T) {
+	t.Parallel()
+	i := newInbox(t)
+	i.storeKeep(day) // It becomes stale.
+	i.storeKeep(3 * week)
+	backdate.Leases(t, i.url, 8*day)
+	report := i.prune(i.options())
+	i.expect(report, ResultDone, ReasonCompleted, 0)
 	if report.OldestRemaining != nil || len(report.Uncovered) > 0 {
 		t.Errorf("oldest %v, uncovered %+v", report.OldestRemaining, report.Uncovered)
 	}
-	i.expect(i.prune(o), ResultDone, ReasonCompleted, 0)
-	if left := i.count(); left != 2 {
-		t.Errorf("%d leases are left, want the 2 unexpired ones", left)
-	}
+	must.Equal(t, len(i.leaseRows()), 2, "lease rows")
 }
 
-func TestPrune_RefusesUnreadableLeases(t *testing.T) {
+func TestPrune_IgnoresRowsOfOtherFormatAndDeletesThemSilently(t *testing.T) {
 	t.Parallel()
-	for name, id := range map[string]string{
-		"later version": green + " claim transport=orders retention=1h0m0s new=1 #A",
-		"garbage":       "'; DROP TABLE messenger_inbox; --",
+	i, o := newApplication(t)
+	i.markedAgo(o, time.Minute)
+	i.plant("3f2a91bc07 claim transport=orders retention=unbounded #A", time.Hour)
+	i.plant("'; DROP TABLE messenger_inbox; --", week-time.Hour)
+	i.expect(i.prune(o), ResultDone, ReasonCompleted, 999)
+	must.Equal(t, len(i.leaseRows()), 3, "lease rows")
+
+	backdate.Leases(t, i.url, week)
+	report := i.prune(o)
+	i.expect(report, ResultDone, ReasonCompleted, 0)
+	must.Equal(t, strings.Contains(report.Message, "lease"), false, report.Message)
+	must.Equal(t, i.leaseRow().Scans(), true, "the run's row remains")
+}
+
+func TestPrune_DeletesStaleRowDuringHold(t *testing.T) {
+	t.Parallel()
+	i, o := newApplication(t)
+	i.plant("stale", 2*week)
+	i.expect(i.prune(o), ResultDone, ReasonHeld, 0)
+	must.Equal(t, i.leaseRow().Scans(), true, "the run's row remains")
+}
+
+func TestPrune_DeletesNothingIfItsRowIsUnwritable(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct{ sql, result, reason, advice string }{
+		"trigger": {
+			`CREATE FUNCTION veto() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN RETURN NULL; END$$;
+			CREATE TRIGGER veto BEFORE INSERT ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION veto()`,
+			ResultFailed, errclass.ReasonSchemaMismatch, "exempt these rows",
+		},
+		"partition": {
+			`ALTER TABLE messenger_inbox RENAME TO orders;
+			CREATE TABLE messenger_inbox (LIKE orders INCLUDING ALL) PARTITION BY LIST (consumer);
+			ALTER TABLE messenger_inbox ATTACH PARTITION orders FOR VALUES IN ('orders');
+			GRANT ALL ON messenger_inbox TO PUBLIC`,
+			ResultFailed, errclass.ReasonSchemaMismatch, "FOR VALUES IN ('messaginginbox.lease')",
+		},
+		"privilege": {"REVOKE INSERT ON messenger_inbox FROM PUBLIC", ResultRefused, errclass.ReasonPermissionDenied, "GRANT INSERT"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			i := newInbox(t)
-			i.fill(100, week+time.Hour)
-			i.publish(green, time.Hour, "orders")
-			i.exec("INSERT INTO messenger_inbox SELECT consumer, $1, handled_at FROM messenger_inbox WHERE consumer = $2",
-				id, lease.TransportName)
-			report := i.prune(i.options())
-			i.expect(report, ResultRefused, ReasonLeaseUnreadable, 0)
-			if strings.Contains(report.Message, id) {
-				t.Errorf("the message repeats the row: %s", report.Message)
+			i, scanning := newApplication(t)
+			i.exec("GRANT ALL ON messenger_inbox TO PUBLIC")
+			i.exec(test.sql)
+			role := i.as()
+			for _, o := range []Options{i.options(), scanning} {
+				report, err := Prune(t.Context(), i.connect(role.URL), o, nil)
+				i.expect(report, test.result, test.reason, 0)
+				must.Equal(t, err != nil, test.result == ResultFailed, "an error is returned")
+				must.Contain(t, report.Message, test.advice)
+				if o.Renewal != nil {
+					must.Contain(t, report.Scan.Problem, "the lease row cannot be written")
+					must.Equal(t, report.Scan.StartedAt, time.Time{})
+				}
 			}
-			i.exec("DELETE FROM messenger_inbox WHERE message_id = $1", id)
-			i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 100)
+			must.Equal(t, i.count(), 1000)
+			must.Equal(t, i.ageInHours("orders"), 0, "age of the renewed record")
 		})
 	}
 }
 
-func TestPrune_HonorsLeaseWrittenDuringRun(t *testing.T) {
+func TestPrune_HonorsRowWrittenDuringRun(t *testing.T) {
 	t.Parallel()
 	const ties = "UPDATE messenger_inbox SET handled_at = '2020-01-01'"
 	for name, test := range map[string]struct {
-		prepare   string // after the table was filled
-		retention time.Duration
-		transport string
-		stops     bool
+		prepare string // after the table was filled
+		keep    time.Duration
+		stops   bool
 	}{
-		"Symfony's index":     {"", 300 * time.Hour, "orders", true},
-		"timestamp ties":      {ties, 300 * time.Hour, "orders", true},
-		"shorter lease":       {"", 100 * time.Hour, "orders", false},
-		"other transport":     {"", 300 * time.Hour, "mail", false},
-		"shorter lease, ties": {ties, 100 * time.Hour, "orders", false},
+		"Symfony's index":    {"", 3 * week, true},
+		"timestamp ties":     {ties, 3 * week, true},
+		"shorter keep":       {"", 4 * day, false},
+		"shorter keep, ties": {ties, 4 * day, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -131,47 +201,29 @@ func TestPrune_HonorsLeaseWrittenDuringRun(t *testing.T) {
 			i.exec(test.prepare, pgx.QueryExecModeSimpleProtocol)
 			o := i.options()
 			o.BatchSize, o.Transports = 100, []string{"orders"}
-			report, remaining := i.pruneWhile(o, func() { i.publish(green, test.retention, test.transport) })
+			report, remaining := i.pruneWhile(o, func() { i.storeKeep(test.keep) })
 			if !test.stops {
 				i.expect(report, ResultDone, ReasonCompleted, 2000)
 				return
 			}
 			i.expect(report, ResultDone, ReasonHeld, 2000-remaining)
 			if left := i.number("SELECT count(*) FROM messenger_inbox WHERE consumer = 'orders'"); remaining == 0 || left != remaining {
-				t.Errorf("%d records existed when the lease appeared, %d are left", remaining, left)
+				t.Errorf("%d records existed when the row appeared, %d are left", remaining, left)
 			}
 		})
 	}
 }
 
-func TestPrune_StopsWhenExpiredLeaseIsRefreshed(t *testing.T) {
+func TestPrune_StopsWhenExpiredRowIsWrittenAgain(t *testing.T) {
 	t.Parallel()
 	i := newInbox(t)
 	i.fill(2000, week+time.Hour)
-	i.publish(green, 300*time.Hour, "orders")
-	backdate.Leases(t, i.url, 15*24*time.Hour)
+	i.storeKeep(3 * week)
+	backdate.Leases(t, i.url, 4*week)
 	o := i.options()
 	o.BatchSize = 100
-	report, remaining := i.pruneWhile(o, func() { i.publish(green, 300*time.Hour, "orders") })
+	report, remaining := i.pruneWhile(o, func() { i.storeKeep(3 * week) })
 	i.expect(report, ResultDone, ReasonHeld, 2000-remaining)
-}
-
-// A Job on a node that cannot reach the API server keeps running after the retention is raised.
-func TestPrune_StopsWhenOwnLeaseGrows(t *testing.T) {
-	t.Parallel()
-	i := newInbox(t)
-	i.fill(2000, week+time.Hour)
-	i.publish(blue, week, "orders")
-	o := i.options()
-	o.BatchSize, o.Transports, o.Lease = 100, []string{"orders"}, blue
-	report, remaining := i.pruneWhile(o, func() { i.publish(blue, 4*week, "orders") })
-	i.expect(report, ResultDone, ReasonHeld, 2000-remaining)
-	must.Contain(t, report.Message, "because lease "+blue)
-	if left := i.number("SELECT count(*) FROM messenger_inbox WHERE consumer = 'orders'"); remaining == 0 || left != remaining {
-		t.Errorf("%d records existed when the lease grew, %d are left", remaining, left)
-	}
-	o.Retention = 4 * week
-	i.expect(i.prune(o), ResultDone, ReasonCompleted, 0)
 }
 
 // pruneWhile calls action after the first batch, and returns the number of records at that time.
@@ -191,14 +243,13 @@ func (i *inbox) pruneWhile(o Options, action func()) (report Report, remaining i
 	return report, remaining
 }
 
-func TestDelete_IsBlockedByUnknownLease(t *testing.T) {
+func TestDelete_IsBlockedByChangedLeaseRow(t *testing.T) {
 	t.Parallel()
 	i := newInbox(t)
 	i.fill(100, week+time.Hour)
-	transport := strings.Repeat("x", 48) // The ids differ only near their end.
-	i.publish(green, time.Hour, transport)
-	known := must.Get(i.leases().Read(t.Context(), i.conn)).Or(t).RowIDs
-	i.publish(green, time.Hour, transport)
+	i.storeKeep(time.Hour)
+	known := must.Get(i.leases().Read(t.Context(), i.conn)).Or(t).IDs()
+	i.storeKeep(time.Hour) // The ids differ only near their end.
 	d, deletion := i.deletion(known...)
 	var rows int64
 	deletion.rowsAffected = &rows
@@ -231,12 +282,12 @@ func (i *inbox) deletion(known ...string) (*deleter, statement) {
 	return d, deletion
 }
 
-func TestDelete_ChecksLeasesOncePerStatement(t *testing.T) {
+func TestDelete_ChecksLeaseRowsOncePerStatement(t *testing.T) {
 	t.Parallel()
 	i := newInbox(t)
 	i.fill(20_000, 0)
 	i.exec("VACUUM ANALYZE messenger_inbox")
-	i.publish(green, time.Hour, "orders")
+	i.storeKeep(time.Hour)
 	d, deletion := i.deletion()
 	d.knownLeases = []string{"x"}
 	var plan []string

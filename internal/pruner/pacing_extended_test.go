@@ -18,7 +18,7 @@ func TestPrune_UsesSmallBatchesOnlyWhileOthersWrite(t *testing.T) {
 	for _, othersWrite := range []bool{false, true} {
 		i := newInboxAt(t, server.NewDatabase(t), defaultContract, symfonyTime)
 		i.fill(10_000, week+time.Hour)
-		unprivileged := i.connect(i.as("GRANT SELECT, DELETE ON messenger_inbox TO {role}").URL)
+		unprivileged := i.connect(i.as("GRANT SELECT, INSERT, UPDATE, DELETE ON messenger_inbox TO {role}").URL)
 		var deleted, largest int64
 		r := must.Get(Prune(t.Context(), unprivileged, i.options(), func(p Progress) {
 			largest, deleted = max(largest, p.RowsDeleted-deleted), p.RowsDeleted
@@ -72,7 +72,7 @@ func TestPrune_WaitsForLaggingReplica(t *testing.T) {
 		t.Errorf("after the replica resumed: %+v", r)
 	}
 
-	i.url = i.as("GRANT SELECT, DELETE ON messenger_inbox TO {role}").URL
+	i.url = i.as("GRANT SELECT, INSERT, UPDATE, DELETE ON messenger_inbox TO {role}").URL
 	r = i.prune(o)
 	i.expect(r, ResultRefused, errclass.ReasonPermissionDenied, 0)
 	must.Contain(t, r.Message, "pg_monitor")

@@ -59,7 +59,7 @@ func TestPrune_NeedsNoPrivilegesOnPartitions(t *testing.T) {
 	i := newInbox(t)
 	i.partitioned("HASH (message_id)", fourByHash...)
 	i.fill(3000, week+time.Hour)
-	role := i.as("GRANT SELECT, DELETE ON messenger_inbox TO {role}")
+	role := i.as("GRANT SELECT, INSERT, UPDATE, DELETE ON messenger_inbox TO {role}")
 	i.expect(must.Get(Prune(t.Context(), i.connect(role.URL), i.options(), nil)).Or(t), ResultDone, ReasonCompleted, 3000)
 }
 

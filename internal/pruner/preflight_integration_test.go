@@ -66,7 +66,7 @@ func TestPrune_RenewsButRefusesToDeleteWithoutIndex(t *testing.T) {
 			t.Parallel()
 			i, o := newApplication(t)
 			prepare(i)
-			i.scannedAgo(blue, time.Minute)
+			i.markedAgo(o, time.Minute)
 			r := i.prune(o)
 			i.expect(r, ResultRefused, dbschema.ReasonTimestampIndexMissing, 0)
 			must.Equal(t, i.ageInHours("orders"), 0, "age of the waiting message's record")
@@ -86,7 +86,7 @@ func TestPrune_NeedsOnlySelectAndDelete(t *testing.T) {
 	t.Parallel()
 	i := newInbox(t)
 	i.fill(1000, week+time.Hour)
-	i.url = i.as("GRANT SELECT, DELETE ON messenger_inbox TO {role}").URL
+	i.url = i.as("GRANT SELECT, INSERT, UPDATE, DELETE ON messenger_inbox TO {role}").URL
 	i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 1000)
 }
 
@@ -97,7 +97,7 @@ func TestPrune_NamesMissingPrivilege(t *testing.T) {
 	r := i.prune(i.options())
 	i.expect(r, ResultRefused, errclass.ReasonPermissionDenied, 0)
 	if !strings.Contains(r.Message, "lacks DELETE on") ||
-		!strings.Contains(r.Message, `GRANT DELETE ON "public"."messenger_inbox" TO "r_`) {
+		!strings.Contains(r.Message, `GRANT INSERT, UPDATE, DELETE ON "public"."messenger_inbox" TO "r_`) {
 		t.Errorf("message: %s", r.Message)
 	}
 }
@@ -120,7 +120,7 @@ func TestPrune_RefusesRowLevelSecurity(t *testing.T) {
 			t.Parallel()
 			i := newInbox(t)
 			i.fill(3000, week+24*time.Hour)
-			role := i.as(append([]string{`GRANT SELECT, DELETE ON messenger_inbox TO {role}`,
+			role := i.as(append([]string{`GRANT SELECT, INSERT, UPDATE, DELETE ON messenger_inbox TO {role}`,
 				`ALTER TABLE messenger_inbox ENABLE ROW LEVEL SECURITY`}, test.statements...)...)
 			report := must.Get(Prune(context.Background(), i.connect(role.URL), i.options(), nil)).Or(t)
 			if test.advice == "" {

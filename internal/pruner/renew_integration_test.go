@@ -14,7 +14,6 @@ import (
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
-	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -24,7 +23,6 @@ import (
 const (
 	day       = 24 * time.Hour
 	waitingID = "0193f1c2-7a3b-7c4d-8e5f-0123456789ab"
-	scope     = "orders in messenger_messages"
 )
 
 // newApplication creates Symfony's tables with 1000 expired records. The message of one of them has
@@ -53,10 +51,10 @@ func (i *inbox) renewalOptionsFor(queueDSN string) Options {
 	target := queuescan.NewDoctrineTarget("failed", queueDSN, queuescan.Place{}, config)
 	target.InboxSchema = "public"
 	o := i.options()
-	o.Lease, o.Transports = blue, []string{"orders", "billing"}
+	o.Transports = []string{"orders", "billing"}
 	o.Renewal = &Renewal{
-		Scope: scope, MaxDowntime: day,
-		Policy: redelivery.RenewalPolicy{Interval: time.Hour, Threshold: day / 2, Lag: 2 * day, Hold: day},
+		MaxDowntime: day,
+		Rule:        lease.Rule{Required: 3 * day, Threshold: day / 2},
 		Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]dsn.Source, error) {
 			return queuescan.Scan(ctx, []queuescan.Target{target}, visit)
 		},
@@ -74,18 +72,17 @@ func (i *inbox) enqueue(body string, age time.Duration) {
 		VALUES ('[]', $1, 'failed', now() - $2::bigint * interval '1 second')`, body, int64(age.Seconds()))
 }
 
-// scannedAgo stores the state of a lease whose hold had passed at its last scan.
-func (i *inbox) scannedAgo(id string, ago time.Duration) {
+// markedAgo replaces the lease rows with one that has three marks, of which the last has the given age.
+func (i *inbox) markedAgo(o Options, ago time.Duration) {
 	i.t.Helper()
-	must.Succeed(i.t, i.leases().AdvanceScan(i.t.Context(), i.conn, id, scope, []dsn.Source{{Name: "public.messenger_messages"}},
-		func(_ redelivery.ScanState, now time.Time) redelivery.ScanState {
-			return redelivery.ScanState{LastScan: now.Add(-ago), SafeCutoff: now.Add(-ago - 2*day)}
-		}, lease.Completeness{}))
-}
-
-func (i *inbox) scanState() redelivery.ScanState {
-	i.t.Helper()
-	return must.Get(i.leases().Read(i.t.Context(), i.conn)).Or(i.t).ScanState(blue, scope)
+	rule := o.Renewal.Rule
+	last := time.Now().Add(-ago)
+	row := lease.Row{Key: lease.KeyOf(rule, lease.Scan{Sources: []string{"public.messenger_messages"}})}
+	row.LastEnded = last
+	cutoff := last.Add(-rule.Threshold)
+	row.Cutoffs = [3]time.Time{cutoff.Add(-2 * rule.Spacing()), cutoff.Add(-rule.Spacing()), cutoff}
+	i.exec("DELETE FROM messenger_inbox WHERE consumer = $1", lease.TransportName)
+	i.plant(row.NewID(), ago)
 }
 
 // ageInHours returns the age of the waiting message's record, and fails if it is gone.
@@ -95,7 +92,7 @@ func (i *inbox) ageInHours(transport string) int64 {
 		WHERE consumer = $1 AND message_id::text = $2`, transport, waitingID)
 }
 
-func TestPrune_RenewsAtOnceAndDeletesAfterTheHold(t *testing.T) {
+func TestPrune_RenewsAtOnceAndDeletesAfterThreeMarks(t *testing.T) {
 	t.Parallel()
 	for name, alter := range map[string]string{
 		"Symfony's table": "ALTER consumer SET NOT NULL",
@@ -115,7 +112,7 @@ func TestPrune_RenewsAtOnceAndDeletesAfterTheHold(t *testing.T) {
 			must.Contain(t, report.Message, "on hold until a run after")
 			i.expect(i.prune(o), ResultDone, ReasonHeld, 0)
 
-			i.scannedAgo(blue, time.Minute)
+			i.markedAgo(o, time.Minute)
 			report = i.prune(o)
 			i.expect(report, ResultDone, ReasonCompleted, 999)
 			must.Equal(t, report.Scan.RecordsRenewed, 0, "renewals below the threshold")
@@ -136,7 +133,7 @@ func TestPrune_RenewsEveryTransport(t *testing.T) {
 	}
 }
 
-func TestPrune_RenewsUndeclaredTransportButNoLease(t *testing.T) {
+func TestPrune_RenewsUndeclaredTransportButNoLeaseRow(t *testing.T) {
 	t.Parallel()
 	i, o := newApplication(t)
 	i.exec(`INSERT INTO messenger_inbox VALUES ('undeclared', $1, now() - interval '100 hours'),
@@ -151,10 +148,10 @@ func TestPrune_KeepsRecordOfMessageThatLeftDuringGap(t *testing.T) {
 	t.Parallel()
 	i, o := newApplication(t)
 	i.exec("UPDATE messenger_inbox SET handled_at = now() - interval '10 days' WHERE message_id = $1", waitingID)
-	i.scannedAgo(blue, 10*day)
+	i.markedAgo(o, 10*day)
 	i.exec("DELETE FROM messenger_messages")
 	if report := i.prune(o); report.RowsDeleted == 0 {
-		t.Errorf("records before the old safe cutoff were kept: %s", report.Message)
+		t.Errorf("records before the first mark were kept: %s", report.Message)
 	}
 	must.Equal(t, i.ageInHours("orders"), 240)
 }
@@ -162,12 +159,12 @@ func TestPrune_KeepsRecordOfMessageThatLeftDuringGap(t *testing.T) {
 func TestPrune_HoldsAgainWhenQueuesChange(t *testing.T) {
 	t.Parallel()
 	i, o := newApplication(t)
-	i.scannedAgo(blue, time.Minute)
-	o.Renewal.Scope = "other queues"
+	i.markedAgo(o, time.Minute)
+	i.exec("CREATE TABLE parked (LIKE messenger_messages INCLUDING ALL)")
 	i.expect(i.prune(o), ResultDone, ReasonHeld, 0)
 }
 
-func TestPrune_IncompleteScanDoesNotAdvanceTheLease(t *testing.T) {
+func TestPrune_FailedScanWritesNoRowAndDeletesNothing(t *testing.T) {
 	t.Parallel()
 	trigger := func(body string) func(*inbox) {
 		return func(i *inbox) {
@@ -190,25 +187,31 @@ func TestPrune_IncompleteScanDoesNotAdvanceTheLease(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			i, o := newApplication(t)
+			i.markedAgo(o, time.Hour)
+			i.plant("stale", 2*week)
+			before := i.leaseIDs()
 			test.prepare(i)
 			report := i.prune(o)
 			i.expect(report, ResultDone, ReasonHeld, 0)
 			must.Contain(t, report.Scan.Problem, test.problem)
-			must.Equal(t, i.scanState().LastScan, time.Time{})
+			must.Contain(t, report.Message, "on hold until a scan of the queues is complete")
+			must.Equal(t, report.Scan.StartedAt, time.Time{})
+			must.Equal(t, i.leaseIDs(), before)
 		})
 	}
 }
 
-func TestPrune_UnreadableMessageMeetsDeadlineButHoldsCutoff(t *testing.T) {
+func TestPrune_UnreadableMessageIsStoredButClearsMarks(t *testing.T) {
 	t.Parallel()
 	i, o := newApplication(t)
-	o.Renewal.MaxAge, o.Renewal.Policy.Declared = 5*day, week
+	o.Renewal.MaxAge, o.Renewal.Rule.RequiredByMaxAge = 5*day, week
+	i.markedAgo(o, time.Minute)
 	i.enqueue("<order/>", 40*day)
 	report := i.prune(o)
 	i.expect(report, ResultDone, ReasonHeld, 0)
 	must.Contain(t, report.Scan.Problem, `row 2 of queue "failed" in public.messenger_messages`)
 	must.Equal(t, report.Scan.UnreadableMessagesAndSources, 1)
-	must.Equal(t, i.scanState().LastScan.IsZero(), false, "the scan is not stored")
+	must.Equal(t, len(i.leaseRows()), 1, "lease rows")
 
 	// The messages are redispatched to a broker, so that nothing contradicts maxAge any more.
 	i.exec("DELETE FROM messenger_messages")
@@ -231,18 +234,15 @@ func TestPrune_IgnoresUnreadableMessageInWorkQueue(t *testing.T) {
 			t.Parallel()
 			i, _ := newApplication(t)
 			o := i.renewalOptionsFor(test.dsn)
-			o.Renewal.Policy.OneSnapshot, o.Renewal.Policy.LagWithoutSnapshot = true, 3*day
+			o.Renewal.Rule.SnapshotSpacing = time.Hour
 			i.exec(`INSERT INTO messenger_messages (headers, body, queue_name, created_at)
 				VALUES ('[]', '{"order":1}', 'export', (` + test.created + `) AT TIME ZONE 'utc')`)
-			i.scannedAgo(blue, time.Minute)
+			i.markedAgo(o, 3*day)
 			report := i.prune(o)
 			must.Equal(t, report.Scan.UnreadableMessagesAndSources, test.unreadable)
-			must.Equal(t, i.scanState().HoldUntil.IsZero(), test.unreadable == 0, "the cutoff is not on hold")
-			must.Equal(t, i.scanState().LastIgnored.IsZero(), test.unreadable > 0, "the lease has no ignored scan")
+			must.Equal(t, i.leaseRow().Cutoff().IsZero(), test.unreadable > 0, "the marks are cleared")
+			must.Equal(t, i.leaseRow().Snapshots, false, "the scan is a snapshot")
 			must.Equal(t, strings.Contains(report.Scan.Problem, "remove"), false, "advises removal")
-			if state := i.scanState(); test.unreadable == 0 {
-				must.Equal(t, state.LastScan.Sub(state.SafeCutoff).Round(time.Hour), 3*day+23*time.Hour, "the lag includes the row's age")
-			}
 		})
 	}
 }
@@ -250,9 +250,7 @@ func TestPrune_IgnoresUnreadableMessageInWorkQueue(t *testing.T) {
 func TestPrune_RenewsFromUndeclaredTable(t *testing.T) {
 	t.Parallel()
 	i, o := newApplication(t)
-	o.Renewal.Policy = redelivery.RenewalPolicy{
-		Interval: time.Hour, Threshold: day / 2, Lag: 2 * day, Hold: time.Minute, OneSnapshot: true, LagWithoutSnapshot: 3 * day,
-	}
+	o.Renewal.Rule.SnapshotSpacing = time.Minute
 	i.exec("CREATE TABLE parked AS TABLE messenger_messages; DELETE FROM messenger_messages")
 	i.exec("ALTER TABLE parked ALTER id SET NOT NULL, ALTER id ADD GENERATED BY DEFAULT AS IDENTITY")
 	i.exec("CREATE SCHEMA other; CREATE TABLE other.parked (LIKE parked INCLUDING ALL)")
@@ -261,8 +259,7 @@ func TestPrune_RenewsFromUndeclaredTable(t *testing.T) {
 	must.Equal(t, report.Scan.Problem, "")
 	must.Equal(t, len(report.Scan.Queues), 2, "scanned tables")
 	must.Equal(t, i.ageInHours("orders"), 0)
-	state := i.scanState()
-	must.Equal(t, state.HoldUntil.Sub(state.LastScan).Round(time.Hour), 59*time.Hour, "the hold of separate queues")
+	must.Equal(t, time.Until(report.HoldUntil).Round(time.Hour), 2*o.Renewal.Rule.Spacing(), "the hold of separate queues")
 }
 
 func TestPrune_AppliesNoMaxAgeToUndeclaredTable(t *testing.T) {
@@ -278,14 +275,14 @@ func TestPrune_AppliesNoMaxAgeToUndeclaredTable(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			i, o := newApplication(t)
-			o.Renewal.MaxAge, o.Renewal.Policy.Declared = 50*day, week
+			o.Renewal.MaxAge, o.Renewal.Rule.RequiredByMaxAge = 50*day, week
 			i.exec(test.sql)
 			report := i.prune(o)
 			i.expect(report, ResultDone, ReasonHeld, 0)
 			must.Contain(t, report.Scan.Problem, test.problem)
 			must.Equal(t, strings.Contains(report.Scan.Problem, "scan: false"), test.problem != "", "names the exclusion")
 			must.Equal(t, report.Scan.UnreadableMessagesAndSources == 1, test.problem != "", "is unreadable")
-			must.Equal(t, i.scanState().LastScan.IsZero(), false, "the scan is not stored")
+			must.Equal(t, len(i.leaseRows()), 1, "lease rows")
 		})
 	}
 }
@@ -302,7 +299,7 @@ func TestPrune_DoesNotMistakeFailedCatalogQueryForNoTables(t *testing.T) {
 		return find(expired, read, visit)
 	}
 	must.Contain(t, i.prune(o).Scan.Problem, "find the queue tables")
-	must.Equal(t, i.scanState().LastScan, time.Time{})
+	must.Equal(t, len(i.leaseRows()), 0, "lease rows")
 }
 
 func TestPrune_RenewsFromUndeclaredTableAfterDeclaredQueueFails(t *testing.T) {
@@ -311,7 +308,7 @@ func TestPrune_RenewsFromUndeclaredTableAfterDeclaredQueueFails(t *testing.T) {
 	i.exec("ALTER TABLE messenger_messages RENAME TO parked")
 	must.Contain(t, i.prune(o).Scan.Problem, `no table "messenger_messages"`)
 	must.Equal(t, i.ageInHours("orders"), 0)
-	must.Equal(t, i.scanState().LastScan, time.Time{})
+	must.Equal(t, len(i.leaseRows()), 0, "lease rows")
 }
 
 func TestPrune_DoesNotRescanPartlyReadTableAsUndeclared(t *testing.T) {
@@ -341,7 +338,7 @@ func TestPrune_CountsUnreadableMessagesAndSources(t *testing.T) {
 	must.Equal(t, report.Scan.UnreadableMessagesAndSources, 3)
 	must.Equal(t, report.Scan.FirstUnreadable, "stream failed")
 	must.Equal(t, report.Scan.Problem, "the stream does not exist")
-	must.Equal(t, i.scanState().LastUnreadable.IsZero(), false, "the scan is stored as complete")
+	must.Equal(t, i.leaseRow().Marks, lease.Marks{})
 }
 
 // A count of unreadable messages tells the manager that the scan met its deadline.
@@ -357,11 +354,12 @@ func TestPrune_FailedScanCountsNoUnreadableMessages(t *testing.T) {
 			i, o := newApplication(t)
 			i.enqueue("<order/>", day)
 			i.exec(veto + "CREATE TRIGGER veto BEFORE " + event + " ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION veto()")
-			report := i.prune(o)
+			report, err := Prune(t.Context(), i.connect(i.url), o, nil)
+			must.Equal(t, err != nil, event == "INSERT", "the run has failed")
 			must.Contain(t, report.Scan.Problem, problem)
 			must.Equal(t, report.Scan.UnreadableMessagesAndSources, 0)
 			must.Equal(t, report.Scan.FirstUnreadable, "")
-			must.Equal(t, i.scanState().LastScan, time.Time{})
+			must.Equal(t, len(i.leaseRows()), 0, "lease rows")
 		})
 	}
 }
@@ -380,25 +378,26 @@ func TestPrune_FailedUpdateEndsScanAndRun(t *testing.T) {
 	must.Equal(t, len(report.Scan.Queues), 1, "scanned tables")
 }
 
-func TestPrune_FallsBackToDeclaredMaxAge(t *testing.T) {
+func TestPrune_ToleratesUnreadableMessageWithinMaxAge(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
 		failedAge, unreadableAge time.Duration
 		deleted                  int64
 		complete                 bool
 	}{
-		"not contradicted":       {day, day, 999, true},
-		"old message":            {40 * day, day, 0, true},
+		"young messages":         {day, day, 999, true},
+		"old message":            {40 * day, day, 999, true},
 		"old unreadable message": {day, 40 * day, 0, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			i, o := newApplication(t)
-			o.Renewal.MaxAge, o.Renewal.Policy.Declared = 5*day, week
+			o.Renewal.MaxAge, o.Renewal.Rule.RequiredByMaxAge = 5*day, week
 			i.exec("DELETE FROM messenger_messages")
 			_, body := symfony.PHP(waitingID)
 			i.enqueue(body, test.failedAge)
 			i.enqueue("<order/>", test.unreadableAge)
+			i.markedAgo(o, time.Minute)
 			report := i.prune(o)
 			must.Equal(t, report.RowsDeleted, test.deleted)
 			must.Equal(t, report.Scan.Problem == "", test.complete, report.Scan.Problem)
@@ -453,7 +452,7 @@ func TestPrune_RenewsOnlyTablesThatAreAnInbox(t *testing.T) {
 			must.Equal(t, report.Result, ResultRefused)
 			must.Equal(t, i.ageInHours("orders") == 0, renews, "the record is renewed")
 			must.Equal(t, i.number("SELECT count(*) FROM messenger_inbox WHERE consumer = 'orders'"), 1000)
-			must.Equal(t, i.number("SELECT count(*) FROM messenger_inbox") > 1000, renews, "a lease is written")
+			must.Equal(t, i.number("SELECT count(*) FROM messenger_inbox") > 1000, renews, "a lease row is written")
 		})
 	}
 }
@@ -470,7 +469,7 @@ func TestPrune_RenewsWhileDatabaseClockIsAhead(t *testing.T) {
 	must.Succeed(t, r.renew(t.Context()))
 	must.Contain(t, r.report.Scan.Problem, "ahead of this machine's")
 	must.Equal(t, i.ageInHours("orders"), -1)
-	must.Equal(t, i.number("SELECT count(*) FROM messenger_inbox"), 1000, "rows, including the scan state")
+	must.Equal(t, i.number("SELECT count(*) FROM messenger_inbox"), 1000, "rows, including lease rows")
 }
 
 func TestPrune_ReleasesScanForMigrationOfBothTables(t *testing.T) {
@@ -498,7 +497,7 @@ func TestPrune_ReleasesScanForMigrationOfBothTables(t *testing.T) {
 	must.Succeed(t, <-migrated)
 	i.expect(report, ResultTimeLimit, ReasonLockTimeout, 0)
 	must.Contain(t, report.Scan.Problem, "another session has locked")
-	must.Equal(t, i.scanState().LastScan, time.Time{})
+	must.Equal(t, len(i.leaseRows()), 0, "lease rows")
 }
 
 func TestPrune_DryRunWritesNothing(t *testing.T) {
@@ -508,33 +507,17 @@ func TestPrune_DryRunWritesNothing(t *testing.T) {
 	must.Equal(t, i.prune(o).Scan.RecordsRenewed, 1)
 	must.Equal(t, i.ageInHours("orders"), 40*24)
 	must.Equal(t, i.count(), 1000)
+	must.Equal(t, len(i.leaseRows()), 0, "lease rows")
 }
 
 func TestPrune_RenewOnlyDeletesNothing(t *testing.T) {
 	t.Parallel()
 	i, o := newApplication(t)
-	i.scannedAgo(blue, time.Minute)
+	i.markedAgo(o, 3*day)
 	o.RenewOnly, o.Retention = true, 0
 	i.expect(i.prune(o), ResultDone, ReasonCompleted, 0)
 	must.Equal(t, i.ageInHours("orders"), 0)
-}
-
-func TestPrune_HonorsSafeCutoffOfOtherLease(t *testing.T) {
-	t.Parallel()
-	i, _ := newApplication(t)
-	o := i.options()
-	o.BatchSize = 100
-	report, left := i.pruneWhile(o, func() {
-		claim := lease.Claim{ID: green, Transports: []string{"orders"}, Retention: 2 * day, Scope: scope}
-		must.Succeed(t, i.leases().Publish(t.Context(), i.conn, claim))
-	})
-	i.expect(report, ResultDone, ReasonHeld, 1000-left)
-	must.Contain(t, report.Message, "lease "+green)
-
-	i.scannedAgo(green, 20*day)
-	i.expect(i.prune(o), ResultDone, ReasonCompleted, 0)
-	i.scannedAgo(green, time.Minute)
-	i.expect(i.prune(o), ResultDone, ReasonCompleted, left)
+	must.Equal(t, time.Since(i.leaseRow().LastEnded).Round(time.Hour), 0, "age of the last mark")
 }
 
 // BenchmarkRenewal deletes 1,000,000 expired records while messages wait whose records are all due
@@ -563,7 +546,7 @@ func BenchmarkRenewal(b *testing.B) {
 			timed := func(run func()) float64 {
 				i.exec("TRUNCATE messenger_inbox")
 				i.fill(expired, week+day)
-				i.scannedAgo(blue, time.Minute)
+				i.markedAgo(scanned, time.Minute)
 				i.exec("VACUUM ANALYZE")
 				i.exec("CHECKPOINT")
 				started := time.Now()

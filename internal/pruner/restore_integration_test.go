@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/test/support/backdate"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
@@ -36,38 +36,24 @@ func TestPrune_ResumesAfterRestore(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			i, o := newApplication(t)
-			o.Renewal.Policy.Hold, o.Renewal.Policy.OneSnapshot = 0, true
-			run := func() Report {
-				claim := lease.Claim{ID: blue, Transports: o.Transports, Retention: 2 * day, Scope: scope}
-				must.Succeed(t, i.leases().Publish(t.Context(), i.conn, claim))
-				return i.prune(o)
-			}
+			o.Renewal.Rule.SnapshotSpacing = time.Minute
 			dir := t.TempDir()
-			i.expect(run(), ResultDone, ReasonHeld, 0)
+			i.expect(i.prune(o), ResultDone, ReasonHeld, 0)
 			i.shell(dir, `pg_dump --format=custom --file=backup.dump "$URL"`)
 			i.exec("TRUNCATE messenger_inbox")
 			i.exec("INSERT INTO messenger_inbox VALUES ('orders', $1, now())", test.written)
-			run()
-			i.scannedAgo(blue, time.Minute) // The hold has ended.
+			i.markedAgo(o, time.Minute)
 
 			i.shell(dir, test.restore)
 			must.Equal(t, i.number("SELECT count(*) FROM messenger_inbox WHERE consumer = 'orders' AND message_id <> 'new'"), 1000)
-			foreign := i.options()
-			i.expect(i.prune(foreign), ResultDone, ReasonHeld, 0)
-			i.expect(run(), ResultDone, ReasonHeld, 0)
-			time.Sleep(time.Until(i.scanState().HoldUntil)) // The hold is rounded up to a second.
-			i.expect(run(), ResultDone, ReasonCompleted, 999)
-			i.expect(i.prune(foreign), ResultDone, ReasonCompleted, 0)
+			must.Equal(t, len(i.leaseRows()), 2, "lease rows")
+			i.expect(i.prune(o), ResultDone, ReasonHeld, 0)
+			backdate.Leases(t, i.url, time.Hour)
+			i.expect(i.prune(o), ResultDone, ReasonCompleted, 999)
+
+			backdate.Leases(t, i.url, week+time.Hour)
+			i.prune(o)
+			must.Equal(t, len(i.leaseRows()), 1, "lease rows after a week")
 		})
 	}
-}
-
-func TestPrune_RenewsDespiteUnreadableLease(t *testing.T) {
-	t.Parallel()
-	i, o := newApplication(t)
-	i.scannedAgo(blue, time.Hour)
-	i.exec("INSERT INTO messenger_inbox VALUES ($1, $2, now())", lease.TransportName, blue+" scan last=yesterday #A")
-	i.expect(i.prune(o), ResultRefused, ReasonLeaseUnreadable, 0)
-	must.Equal(t, i.ageInHours("orders"), 0)
-	must.Equal(t, time.Since(i.scanState().LastScan).Round(time.Hour), 0, "age of the last scan")
 }

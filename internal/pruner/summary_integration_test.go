@@ -135,7 +135,9 @@ func TestPrune_KeepsResultWhenSummaryTimesOut(t *testing.T) {
 	o := i.options()
 	r := newRun(i.connect(i.url), o, nil)
 	must.Succeed(t, r.begin(t.Context()))
-	must.Get(r.prepare(t.Context())).Or(t)
+	r.deleter = &deleter{session: r.session, table: r.table}
+	must.Get(r.setCutoff(t.Context())).Or(t)
+	r.report.Cutoff = &r.cutoff
 	i.exec("DELETE FROM messenger_inbox WHERE handled_at < (SELECT max(handled_at) FROM messenger_inbox)")
 	r.stop(t.Context(), ReasonTimeLimit) // before the first batch
 	r.session.statementTimeout = time.Millisecond

@@ -121,7 +121,7 @@ func (p *attempt) play(ctx context.Context) (violations []string, err error) {
 	if len(p.slow()) > 0 {
 		undo = []string{"DROP TRIGGER slow ON {table}"}
 	}
-	return evaluate(seen), errors.Join(p.harness.build(ctx, p.table, undo), p.harness.releaseLateLease(ctx, p.table))
+	return evaluate(seen), errors.Join(p.harness.build(ctx, p.table, undo), p.harness.deleteLateLease(ctx, p.table))
 }
 
 // slow returns the statements that slow down each DELETE.

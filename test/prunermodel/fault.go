@@ -35,7 +35,7 @@ const (
 	recordsLocked = "another session locks records"
 	slowDeletes   = "deletes are slow, and the statement timeout is short"
 	networkFailed = "a proxy"
-	lateLease     = "another resource publishes an unbounded lease"
+	lateLease     = "another manifest writes a row with a long keep"
 )
 
 func randomFault(d random) fault {
@@ -139,7 +139,7 @@ type injector struct {
 	progress chan struct{} // a progress callback
 	ended    chan struct{} // the run has ended
 	fired    bool
-	// atLateLease are the records at the moment at which a lease was published.
+	// atLateLease are the records at the moment at which a lease row was written.
 	atLateLease records
 	err         error
 	done        chan struct{}
@@ -220,7 +220,7 @@ func (s *injector) inject(ctx context.Context) (fired bool, err error) {
 	case recordsLocked:
 		return s.lock(ctx, fmt.Sprintf(`SELECT 1 FROM {table} ORDER BY "message_id" LIMIT %d FOR UPDATE`, s.records))
 	case lateLease:
-		return s.publishLateLease(ctx)
+		return s.writeLateLease(ctx)
 	case networkFailed:
 		s.proxy.arm(s.networkFault)
 	}

@@ -3,68 +3,61 @@ package prunermodel
 import (
 	"context"
 	"fmt"
+	"maps"
 	"regexp"
-	"slices"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/pruner"
+	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
 const (
 	day = 24 * time.Hour
-	// lateLeaseID is the id of the lease that is published during a run.
-	lateLeaseID = "feedfeed00"
-	// unboundedSeconds stands for a retention without a bound.
-	unboundedSeconds = 0xffffffff
+	// lateKeep is the keep of the row that is written during a run. It exceeds every other keep.
+	lateKeep = 5000 * day
+	// ownQueues identifies the row of a job, which scans nothing.
+	ownQueues = "none"
+	// noTime is the zero time in a row's id.
+	noTime = "00010101T000000Z"
 )
 
-// leaseRow is the retention that a resource without scanned queues requires for one transport.
-// The model encodes and evaluates it independently of package lease.
+// leaseRow is a lease row. The model encodes and evaluates it independently of package lease.
 type leaseRow struct {
-	lease     string // ten hexadecimal digits
-	transport string // the name, or its digest
-	seconds   int64
-	written   time.Time
+	queues  string
+	keep    time.Duration
+	marks   string // the time of all three marks, which must bind no other run
+	written time.Time
 }
 
-var leaseRowFormat = regexp.MustCompile(`^([0-9a-f]{10}) claim transport=(\S+) retention=(\S+) #MODEL$`)
+var (
+	leaseRowFormat = regexp.MustCompile(`^queues=(\S+) keep=(\S+) spacings=`)
+	lateRow        = leaseRow{queues: "late", keep: lateKeep, marks: noTime}
+)
 
 func (l leaseRow) id() string {
-	retention := l.retention().String()
-	if l.seconds == unboundedSeconds {
-		retention = "unbounded"
-	}
-	return fmt.Sprintf("%s claim transport=%s retention=%s #MODEL", l.lease, l.transport, retention)
+	return fmt.Sprintf("queues=%s keep=%s spacings=model since=%[3]s marks=%[3]s %[3]s %[3]s ended=%[3]s snapshots=false #MODEL",
+		l.queues, l.keep, l.marks)
 }
 
-func parseLeaseRow(k key, m timestamp) (l leaseRow, ok bool) {
-	parts := leaseRowFormat.FindStringSubmatch(k.id)
-	if parts == nil {
-		return leaseRow{}, false
+// parseLeaseRow gives a row of another format no keep.
+func parseLeaseRow(k key, m timestamp) leaseRow {
+	l := leaseRow{written: m.at}
+	if parts := leaseRowFormat.FindStringSubmatch(k.id); parts != nil {
+		l.queues = parts[1]
+		l.keep, _ = time.ParseDuration(parts[2]) // 0 if it is invalid
 	}
-	l = leaseRow{lease: parts[1], transport: parts[2], seconds: unboundedSeconds, written: m.at}
-	if retention, err := time.ParseDuration(parts[3]); err == nil {
-		l.seconds = int64(retention / time.Second)
-	}
-	return l, true
+	return l
 }
 
 // leaseTime formats the time of a lease row. A column without a time zone ignores the offset.
 func leaseTime(at time.Time) string { return at.UTC().Format(time.DateTime) + "+00" }
 
-func (l leaseRow) retention() time.Duration { return time.Duration(l.seconds) * time.Second }
+func (l leaseRow) expired(now time.Time) bool { return !now.Before(l.written.Add(l.keep)) }
 
-func (l leaseRow) expired(now time.Time) bool {
-	return !now.Before(l.written.Add(min(l.retention(), 363*day) + 2*day))
-}
-
-// binds reports whether the lease requires more of the job than its retention. Leases count in whole seconds.
-func (l leaseRow) binds(j job, now time.Time) bool {
-	shared := slices.ContainsFunc(j.Transports, func(name string) bool { return lease.RowName(name) == l.transport })
-	return shared && !l.expired(now) && (l.seconds == unboundedSeconds || l.retention()-j.Retention >= time.Second)
-}
+func (l leaseRow) stale(now time.Time) bool { return l.expired(now) && now.Sub(l.written) > 7*day }
 
 func (k key) isLease() bool { return !k.noTransport && k.transport == lease.TransportName }
 
@@ -78,39 +71,40 @@ func (r records) withoutLeases() records {
 	return rest
 }
 
-// kept returns how long the job must keep records: for its retention, or for the longest bounded lease.
+// leaseRows returns the lease rows.
+func (r records) leaseRows() map[key]leaseRow {
+	rows := map[key]leaseRow{}
+	for k, m := range r {
+		if k.isLease() {
+			rows[k] = parseLeaseRow(k, m)
+		}
+	}
+	return rows
+}
+
+// keep returns the keep of the job's own row.
+func (j job) keep() time.Duration {
+	if j.Required == 0 {
+		return 0
+	}
+	return redelivery.RoundUp(j.Required)
+}
+
+// kept returns how long the job must keep records: for its retention, or for the longest unexpired keep.
 func (r records) kept(j job, now time.Time) time.Duration {
 	kept := j.Retention
-	for k, m := range r {
-		if l, ok := parseLeaseRow(k, m); k.isLease() && ok && l.seconds != unboundedSeconds && l.binds(j, now) {
-			kept = max(kept, l.retention())
+	if !j.DryRun {
+		kept = max(kept, j.keep())
+	}
+	for _, l := range r.leaseRows() {
+		if !l.expired(now) {
+			kept = max(kept, l.keep)
 		}
 	}
 	return kept
 }
 
-// forbidden reports whether an unbounded lease binds the job, or a lease is unreadable.
-func (r records) forbidden(j job, now time.Time) bool {
-	for k, m := range r {
-		if l, ok := parseLeaseRow(k, m); k.isLease() && (!ok || l.seconds == unboundedSeconds && l.binds(j, now)) {
-			return true
-		}
-	}
-	return false
-}
-
-// expiredLeases returns the expired lease rows that are older than the cutoff.
-func (l policy) expiredLeases(all records, now time.Time) records {
-	expired := records{}
-	for k, m := range all {
-		if row, ok := parseLeaseRow(k, m); k.isLease() && ok && row.expired(now) && l.expired(m) {
-			expired[k] = m
-		}
-	}
-	return expired
-}
-
-// addLeases adds random leases of other resources.
+// addLeases adds random lease rows of other manifests.
 func (c *content) addLeases(d random, s timing) {
 	if !d.chance(40) {
 		return
@@ -119,43 +113,39 @@ func (c *content) addLeases(d random, s timing) {
 		c.transports, c.ids = append(c.transports, new(lease.TransportName)), append(c.ids, &id)
 		c.times = append(c.times, new(leaseTime(s.now.Add(-age))))
 	}
-	retention := int64(s.retention / time.Second)
-	names := append([]string{"never used", "elsewhere"}, transports...)
 	for range d.between(1, 6) {
 		l := leaseRow{
-			lease:     fmt.Sprintf("%010x", d.Uint64N(1<<40)),
-			transport: lease.RowName(pick(d, names...)),
-			seconds:   pick(d, 1, retention/2, retention),
+			queues: fmt.Sprintf("%010x", d.Uint64N(1<<40)),
+			marks:  pick(d, noTime, "20200101T000000Z"),
+			keep:   pick(d, time.Second, s.retention/2, s.retention),
 		}
 		age := d.within(40 * time.Hour)
 		switch d.IntN(10) {
 		case 0: // longer than the retention
-			l.seconds = pick(d, retention+1, 2*retention, unboundedSeconds)
+			l.keep = pick(d, s.retention+time.Second, 2*s.retention, 400*day)
 		case 1, 2, 3: // expired
-			l.seconds = pick(d, 1, retention, 2*retention)
-			age = l.retention() + 49*time.Hour + d.within(200*day)
+			l.keep = pick(d, time.Second, s.retention, 2*s.retention)
+			age = l.keep + time.Hour + d.within(200*day)
 		}
 		add(l.id(), age)
 	}
 	if d.chance(5) {
-		add("0123456789 later #MODEL", time.Hour) // unreadable
+		add("another format", time.Hour)
+		add("another format, stale", 8*day)
 	}
 }
 
-// publishLateLease publishes an unbounded lease between two DELETEs, and takes a snapshot.
-func (s *injector) publishLateLease(ctx context.Context) (fired bool, err error) {
+// writeLateLease writes lateRow between two DELETEs, and takes a snapshot.
+func (s *injector) writeLateLease(ctx context.Context) (fired bool, err error) {
 	conn, err := s.harness.connect(ctx)
 	if err != nil {
 		return false, err
 	}
 	defer func() { _ = conn.Close(ctx) }() // the transaction has ended
 	err = pgx.BeginFunc(ctx, conn, func(tx pgx.Tx) error {
-		script := "SET lock_timeout = '5s'; LOCK TABLE {table} IN EXCLUSIVE MODE"
-		for _, name := range append([]string{"never used"}, transports...) {
-			l := leaseRow{lease: lateLeaseID, transport: lease.RowName(name), seconds: unboundedSeconds}
-			script += fmt.Sprintf(`; INSERT INTO {table} ("consumer", "message_id", "handled_at") VALUES ('%s', '%s', '%s')`,
-				lease.TransportName, l.id(), leaseTime(time.Now()))
-		}
+		script := fmt.Sprintf(`SET lock_timeout = '5s'; LOCK TABLE {table} IN EXCLUSIVE MODE;
+			INSERT INTO {table} ("consumer", "message_id", "handled_at") VALUES ('%s', '%s', '%s')`,
+			lease.TransportName, lateRow.id(), leaseTime(time.Now()))
 		if _, err = tx.Exec(ctx, s.table.sql(script)); err != nil {
 			return err
 		}
@@ -165,17 +155,51 @@ func (s *injector) publishLateLease(ctx context.Context) (fired bool, err error)
 	return err == nil, err
 }
 
-func (s *harness) releaseLateLease(ctx context.Context, t table) error {
-	return s.execute(ctx, t.sql(fmt.Sprintf(`DELETE FROM {table} WHERE "consumer" = '%s' AND left("message_id"::text, 10) = '%s'`,
-		lease.TransportName, lateLeaseID)))
+func (s *harness) deleteLateLease(ctx context.Context, t table) error {
+	return s.execute(ctx, t.sql(fmt.Sprintf(`DELETE FROM {table} WHERE "consumer" = '%s' AND "message_id" = '%s'`,
+		lease.TransportName, lateRow.id())))
 }
 
-// checkLeases checks that the run deleted no record that a lease requires.
-func (v *verdict) checkLeases() {
-	v.forbidden = v.before.forbidden(v.job, v.began)
-	if v.forbidden && len(v.deleted) > 0 {
-		v.failf("%d records were deleted despite a lease, such as %v", len(v.deleted), anyOf(v.deleted))
+// checkLeaseRows checks that the run wrote only its own row, and deleted only stale ones.
+func (v *verdict) checkLeaseRows() {
+	before := v.before.leaseRows()
+	for k, l := range before {
+		_, remains := v.after[k]
+		mayDelete := !v.job.DryRun && (l.stale(v.ended) || l.queues == ownQueues)
+		switch {
+		case !remains && !mayDelete:
+			v.failf("the lease row %v was deleted", k)
+		case remains && v.after[k] != v.before[k]:
+			v.failf("the time of the lease row %v changed", k)
+		case remains && l.stale(v.began) && v.finishedUnhindered():
+			v.failf("the run is done, and the stale lease row %v is left", k)
+		}
 	}
+	own := 0
+	for k, l := range v.after.leaseRows() {
+		_, existed := before[k]
+		isOwn := l.queues == ownQueues && l.keep == v.job.keep()
+		if isOwn {
+			own++
+		}
+		mayAppear := isOwn && !v.job.DryRun || l.queues == lateRow.queues
+		if !existed && !mayAppear {
+			v.failf("the lease row %v appeared", k)
+		}
+	}
+	if own > 1 || own == 0 && v.finishedUnhindered() {
+		v.failf("the table has %d lease rows of the job", own)
+	}
+}
+
+// finishedUnhindered reports whether a real run is done without a fault or an obstacle.
+func (v *verdict) finishedUnhindered() bool {
+	done := v.result.report != nil && v.result.report.Result == pruner.ResultDone
+	return done && !v.job.DryRun && v.faultKind == noFault && len(v.obstacle.make) == 0
+}
+
+// checkLateLease checks that the run deleted no record that a row written during the run keeps.
+func (v *verdict) checkLateLease() {
 	if v.faultKind != lateLease {
 		return
 	}
@@ -184,7 +208,10 @@ func (v *verdict) checkLeases() {
 	if v.snapshots {
 		allowed = int64(v.job.BatchSize)
 	}
-	if gone := v.atLateLease.withoutLeases().without(v.after); int64(len(gone)) > allowed {
-		v.failf("%d records were deleted after a lease was published, such as %v", len(gone), anyOf(gone))
+	gone := v.atLateLease.withoutLeases().without(v.after)
+	late := policy{cutoff: cutoffAt(v.ended, lateKeep)}
+	maps.DeleteFunc(gone, func(_ key, m timestamp) bool { return late.expired(m) })
+	if int64(len(gone)) > allowed {
+		v.failf("%d records were deleted after a lease row was written, such as %v", len(gone), anyOf(gone))
 	}
 }

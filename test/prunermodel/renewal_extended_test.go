@@ -39,7 +39,6 @@ func TestRenewal_ModelDetectsMutations(t *testing.T) {
 	}{
 		"no renewal":            {onDoctrine, noRenewal, "the pruner"},
 		"no renewal, suspended": {suspended, noRenewal, "Symfony's GC"},
-		"no gap rule":           {onAMQP, func(m *renewalModel) { m.forgetGaps = true }, "the pruner"},
 		"missed deadline":       {onDoctrine, func(m *renewalModel) { m.overrun = 7 * day }, "Symfony's GC"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -47,6 +46,22 @@ func TestRenewal_ModelDetectsMutations(t *testing.T) {
 			m := newRenewalModel(t, server, test.deployment, 1)
 			test.mutate(m)
 			must.Fail(t, m.play(), test.deletedBy+" deleted")
+		})
+	}
+}
+
+func TestRenewal_ModelDetectsWeakerMarks(t *testing.T) {
+	t.Parallel()
+	server := pgtest.Run(t, pgtest.Options{})
+	for name, mutate := range map[string]func(*renewalModel){
+		"two marks":       func(m *renewalModel) { m.twoMarks = true },
+		"marks too close": func(m *renewalModel) { m.options.Renewal.Rule.Required = day },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			m := newRenewalModel(t, server, onAMQP, 1)
+			mutate(m)
+			must.Fail(t, m.playEvasion(), "the pruner deleted")
 		})
 	}
 }

@@ -9,8 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/inbox/leasetable"
-
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/broker/dsn"
@@ -20,6 +18,7 @@ import (
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/test/support/backdate"
 	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -56,6 +55,11 @@ func TestRenewal_MatchesModelOnDoctrine(t *testing.T) {
 	verifyRenewal(t, newRenewalModel(t, pgtest.Run(t, pgtest.Options{}), onDoctrine, 2))
 }
 
+func TestRenewal_KeepsRecordOfMessageThatEvadesTwoMarks(t *testing.T) {
+	t.Parallel()
+	must.Succeed(t, newRenewalModel(t, pgtest.Run(t, pgtest.Options{}), onAMQP, 1).playEvasion())
+}
+
 // verifyRenewal plays an episode, and requires that only the needed records remain at its end.
 func verifyRenewal(t *testing.T, m *renewalModel) {
 	t.Helper()
@@ -87,11 +91,11 @@ type renewalModel struct {
 	t                *testing.T
 	random           random
 	conn, prunerConn *pgx.Conn
-	leases           leasetable.Table
+	url              string
 	options          pruner.Options
 	renewal          pruner.Renewal // unaffected by mutations of options
 	overrun          time.Duration  // by how much an outage may exceed the deadline
-	forgetGaps       bool           // a gap affects only the run that ends it
+	twoMarks         bool           // the row forgets its oldest mark
 
 	// Times count from the start of the episode.
 	now, deadline, outageUntil        time.Duration
@@ -103,7 +107,7 @@ func newRenewalModel(t *testing.T, server *pgtest.Server, d deployment, seed uin
 	t.Helper()
 	url := server.NewDatabase(t)
 	config := connect.Config(t, url)
-	m := &renewalModel{deployment: d, t: t, random: newRandom(seed), conn: pgtest.Connect(t, url)}
+	m := &renewalModel{deployment: d, t: t, url: url, random: newRandom(seed), conn: pgtest.Connect(t, url)}
 	m.prunerConn = connect.Limited(t, config, postgres.Limits{StatementTimeout: runTimeout})
 	pgtest.Execute(t, m.conn, "SET TimeZone = 'UTC'", symfony.MessagesTable,
 		`CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190),
@@ -112,25 +116,29 @@ func newRenewalModel(t *testing.T, server *pgtest.Server, d deployment, seed uin
 	contract := dbschema.Contract{
 		Schema: "public", Table: "messenger_inbox",
 	}
-	m.leases = leasetable.New(contract, must.Get(dbschema.Inspect(t.Context(), m.conn, contract)).Or(t))
 
 	target := queuescan.NewDoctrineTarget("failed", "doctrine://default", queuescan.Place{}, config)
-	requirement := redelivery.RequireWithRenewal([]redelivery.Transport{
+	transports := []redelivery.Transport{
 		{Name: "orders", Type: d.workQueue, Inbox: true, FailureTransport: "failed"},
 		{Name: "billing", Type: d.workQueue, Inbox: true, FailureTransport: "failed"},
 		{Name: "failed", Type: redelivery.Doctrine, Scanned: true},
-	}, redelivery.NewScans(redelivery.DefaultMaxDowntime, d.workQueue == redelivery.Doctrine))
+	}
+	rule := lease.Rule{Threshold: redelivery.Threshold(redelivery.DefaultMaxDowntime)}
+	rule.Required = redelivery.RequireWithRenewal(transports, rule.Threshold).Required
+	rule.MaxPause = d.applicationPeriod - rule.Required
+	if d.workQueue == redelivery.Doctrine {
+		rule.SnapshotSpacing = redelivery.SnapshotSpacing(transports, 0)
+	}
 	m.renewal = pruner.Renewal{
-		Scope:  "model",
-		Policy: requirement.RenewalPolicy(0),
+		Rule: rule,
 		Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]dsn.Source, error) {
 			return queuescan.Scan(ctx, []queuescan.Target{target}, visit)
 		},
 	}
 	m.options = pruner.Options{
 		Contract: contract, Transports: []string{"orders", "billing"},
-		Retention: max(d.period, requirement.Required), Required: requirement.Required,
-		Lease: lease.ID("namespace", "model"), Renewal: new(m.renewal), RenewOnly: d.suspended,
+		Retention: max(d.period, rule.Required), Required: rule.Required,
+		Renewal: new(m.renewal), RenewOnly: d.suspended,
 		BatchSize: 1000, MaxDuration: runTimeout,
 	}
 	return m
@@ -162,13 +170,37 @@ func (m *renewalModel) play() error {
 	return nil
 }
 
-// settle empties the work queues and prunes, without Symfony's GC, until the retention and two
-// gaps have passed.
+// playEvasion plays the worst case that the rule allows. After one scan has seen a message, the operator is
+// down whenever the message waits in the failure queue, and runs throughout both of its trips.
+func (m *renewalModel) playEvasion() error {
+	msg := &message{row: 1}
+	m.messages = []*message{msg}
+	m.exec("INSERT INTO messenger_inbox VALUES ('orders', $1, now() - interval '11 hours')", msg.id())
+	m.enqueue(msg, "failed", day)
+	m.prune()
+	for range 2 {
+		m.pass(4 * day)
+		m.exec("DELETE FROM messenger_messages")
+		m.enqueue(msg, "orders", redelivery.DefaultMaxDowntime)
+		for end := m.now + redelivery.DefaultMaxDowntime; m.now <= end; m.advance() {
+			m.prune()
+			if err := m.checkRecords("the pruner"); err != nil {
+				return err
+			}
+		}
+		m.enqueue(msg, "failed", day)
+	}
+	return nil
+}
+
+// settle empties the work queues and prunes, without Symfony's GC, until the retention has passed
+// and three marks are set.
 func (m *renewalModel) settle() {
 	m.exec("DELETE FROM messenger_messages WHERE queue_name <> 'failed'")
 	m.messages = slices.DeleteFunc(m.messages, func(msg *message) bool { return msg.queue != "failed" })
 	m.options.RenewOnly = false
-	for end := m.now + m.options.Retention + 3*step; m.now < end; m.advance() {
+	threeMarks := 3 * (m.renewal.Rule.Spacing() + step)
+	for end := m.now + max(m.options.Retention+3*step, threeMarks+day); m.now < end; m.advance() {
 		m.prune()
 	}
 }
@@ -235,6 +267,7 @@ func (m *renewalModel) prune() {
 	if report.Result != pruner.ResultDone || report.Scan != nil && report.Scan.Problem != "" {
 		m.t.Fatalf("the run after %s ended as %s: %s", m.now, report.Result, report.Message)
 	}
+	m.deadline = m.now + m.renewal.Rule.MaxPause
 	for _, msg := range m.messages {
 		if msg.queue == "failed" {
 			msg.seen, msg.unseenRedispatch = true, false
@@ -242,32 +275,19 @@ func (m *renewalModel) prune() {
 	}
 }
 
-// advance reads the deadline, then lets one step pass by backdating all rows and the scan state.
-func (m *renewalModel) advance() {
-	backdate := func(state redelivery.ScanState, now time.Time) redelivery.ScanState {
-		if !state.LastScan.IsZero() {
-			m.deadline = m.now + m.renewal.Policy.Deadline(state, m.applicationPeriod).Sub(now)
-		}
-		if m.forgetGaps {
-			state.Gaps = nil
-		}
-		times := []*time.Time{&state.LastScan, &state.SafeCutoff, &state.HoldUntil}
-		for i := range state.Gaps {
-			times = append(times, &state.Gaps[i].Start, &state.Gaps[i].End)
-		}
-		for _, at := range times {
-			if !at.IsZero() {
-				*at = at.Add(-step)
-			}
-		}
-		return state
+func (m *renewalModel) advance() { m.pass(step) }
+
+// pass lets time pass by backdating all rows.
+func (m *renewalModel) pass(duration time.Duration) {
+	if m.twoMarks {
+		id := pgtest.Value[string](m.t, m.conn, "SELECT message_id FROM messenger_inbox WHERE consumer = $1", lease.TransportName)
+		row := lease.Decode(id, time.Time{})
+		row.Cutoffs[1] = row.Cutoffs[2]
+		m.exec("UPDATE messenger_inbox SET message_id = $1 WHERE message_id = $2", row.NewID(), id)
 	}
-	sources := []dsn.Source{{Name: "public.messenger_messages"}}
-	must.Succeed(m.t, m.leases.AdvanceScan(m.t.Context(), m.conn, m.options.Lease, m.renewal.Scope, sources, backdate,
-		lease.Completeness{}))
-	m.exec("UPDATE messenger_inbox SET handled_at = handled_at - $1::interval", step)
-	m.exec("UPDATE messenger_messages SET created_at = created_at - $1::interval", step)
-	m.now += step
+	backdate.Inbox(m.t, m.url, duration)
+	m.exec("UPDATE messenger_messages SET created_at = created_at - $1::interval", duration)
+	m.now += duration
 }
 
 func (m *renewalModel) recordIDs() []string {

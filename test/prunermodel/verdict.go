@@ -22,7 +22,7 @@ type observation struct {
 	unindexed bool
 	// snapshots is true if the pruner's isolation level is above READ COMMITTED.
 	snapshots bool
-	// atLateLease are the records when a lease was published during the run.
+	// atLateLease are the records when a lease row was written during the run.
 	atLateLease records
 	// faultKind is the fault that fired, or noFault.
 	faultKind string
@@ -36,10 +36,10 @@ func evaluate(o observation) []string {
 	v := &verdict{observation: o}
 	v.checkCutoff()
 	v.due, v.uncovered = v.policy.split(o.before.withoutLeases())
-	v.expiredLeases = v.policy.expiredLeases(o.before, o.began)
-	v.deleted = o.before.without(o.after)
+	v.deleted = o.before.withoutLeases().without(o.after)
 	v.checkTable()
-	v.checkLeases()
+	v.checkLeaseRows()
+	v.checkLateLease()
 	v.checkCount()
 	if o.result.encodeError != "" {
 		v.failf("the report cannot be written: %s", o.result.encodeError)
@@ -61,8 +61,6 @@ func evaluate(o observation) []string {
 type verdict struct {
 	observation
 	due, uncovered records // subsets of before
-	expiredLeases  records // lease rows that a run may delete
-	forbidden      bool    // a lease forbids deletion
 	deleted        records
 	violations     []string
 }
@@ -80,6 +78,9 @@ func (v *verdict) checkCutoff() {
 		return
 	}
 	v.policy.cutoff = *v.result.report.Cutoff
+	if v.faultKind == lateLease && v.policy.cutoff.Before(first) { // The run has read the row before it set its cutoff.
+		first, last = cutoffAt(v.began, lateKeep), cutoffAt(v.ended, lateKeep)
+	}
 	if v.policy.cutoff.Before(first) || v.policy.cutoff.After(last) {
 		v.failf("the cutoff is %s, and the clock showed from %s to %s less the time that records are kept", v.policy.cutoff, first, last)
 	}
@@ -89,7 +90,6 @@ func (v *verdict) checkCutoff() {
 func (v *verdict) checkTable() {
 	for k, m := range v.deleted {
 		_, due := v.due[k]
-		_, expiredLease := v.expiredLeases[k]
 		switch {
 		case v.job.DryRun:
 			v.failf("%v was deleted in a dry run", k)
@@ -97,15 +97,14 @@ func (v *verdict) checkTable() {
 			v.failf("%v was deleted from a table without an index", k)
 		case v.renewed[k]:
 			v.failf("%v was renewed, and was deleted", k)
-		case !due && !expiredLease:
+		case !due:
 			v.failf("%v of %s was deleted, which is not due: %s", k, m, v.why(k))
 		}
 	}
-	for k, m := range v.after {
+	for k, m := range v.after.withoutLeases() {
 		was, found := v.before[k]
 		switch {
 		case v.uncertain[k] || v.inserted[k] || v.renewed[k]:
-		case !found && k.isLease() && v.faultKind == lateLease:
 		case !found:
 			v.failf("%v appeared", k)
 		case m != was:
@@ -166,18 +165,17 @@ func (v *verdict) checkResult() {
 	}
 	switch r.Result {
 	case pruner.ResultDone:
-		if left := len(v.left()); left > 0 && !v.job.DryRun && v.faultKind != crashed {
+		stoppedByRow := v.faultKind == lateLease && r.Reason == pruner.ReasonHeld
+		mayLeave := v.job.DryRun || v.faultKind == crashed || stoppedByRow
+		if left := len(v.left()); left > 0 && !mayLeave {
 			v.failf("the run is done, and %d of %d due records are left, such as %v", left, len(v.due), anyOf(v.left()))
-		}
-		if left := v.expiredLeases.without(v.deleted); len(left) > 0 && !v.job.DryRun && v.faultKind == noFault {
-			v.failf("the run is done, and %d expired leases are left, such as %v", len(left), anyOf(left))
 		}
 		touched := int64(len(v.renewed) + len(v.uncertain))
 		if due := int64(len(v.due)); v.job.DryRun && (r.RowsDeleted > due || r.RowsDeleted < due-touched) {
 			v.failf("the dry run counts %d records, and %d are due", r.RowsDeleted, due)
 		}
 	case pruner.ResultRefused:
-		if r.RowsDeleted != 0 && !v.obstacle.keepsSome() && v.faultKind != lateLease {
+		if r.RowsDeleted != 0 && !v.obstacle.keepsSome() {
 			v.failf("the run was refused after it deleted %d records", r.RowsDeleted)
 		}
 	case pruner.ResultTimeLimit, pruner.ResultFailed:
@@ -197,7 +195,7 @@ func (v *verdict) checkProgress() {
 	r := v.result.report
 	want := pruner.ResultDone
 	switch {
-	case v.obstacle.refused, v.forbidden, v.unindexed:
+	case v.obstacle.refused, v.unindexed:
 		want = pruner.ResultRefused
 	case v.obstacle.keepsSome() && r.Result == pruner.ResultRefused:
 		return // before or after it deleted what it could

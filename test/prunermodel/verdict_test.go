@@ -16,6 +16,7 @@ var (
 	oldTwo  = key{transport: "orders", id: "older"}
 	foreign = key{transport: "mails", id: "old"}
 	young   = key{transport: "orders", id: "young"}
+	ownRow  = key{transport: lease.TransportName, id: leaseRow{queues: ownQueues, marks: noTime}.id()}
 )
 
 // validObservation returns a correct run that deletes two records and keeps two.
@@ -34,7 +35,7 @@ func validObservation() observation {
 		},
 		inserted: map[key]bool{}, renewed: map[key]bool{}, uncertain: map[key]bool{},
 	}
-	o.after = records{foreign: o.before[foreign], young: o.before[young]}
+	o.after = records{foreign: o.before[foreign], young: o.before[young], ownRow: {at: noon}}
 	oldest := o.before[foreign].at
 	o.result = result{rows: expired, report: &pruner.Report{
 		Result: pruner.ResultDone, Reason: pruner.ReasonCompleted, RowsDeleted: expired, Cutoff: &cut, OldestRemaining: &oldest,
@@ -103,13 +104,12 @@ func TestEvaluate_DetectsEachViolation(t *testing.T) {
 		}, "not Refused"},
 		{"unknown result", func(o *observation) { o.result.report.Result = "Well" }, `the result is "Well"`},
 		{"an error of a run that is done", func(o *observation) { o.result.err = "x" }, "the error"},
-		{"longer lease", func(o *observation) { addLease(o, 7200, noon.Add(-time.Minute)) }, "the cutoff is"},
-		{"unbounded lease", func(o *observation) { addLease(o, unboundedSeconds, noon.Add(-300*24*time.Hour)) }, "despite a lease"},
-		{"done despite a lease", func(o *observation) { addLease(o, unboundedSeconds, noon.Add(-time.Minute)) }, "not Refused"},
-		{"valid lease deleted",
-			func(o *observation) { delete(o.after, addLease(o, 3600, noon.Add(-49*time.Hour+2*time.Minute))) }, "which is not due"},
-		{"expired lease kept", func(o *observation) { addLease(o, 60, noon.Add(-50*time.Hour)) }, "1 expired leases are left"},
-		{"late lease ignored", func(o *observation) { o.faultKind, o.atLateLease = lateLease, o.before }, "after a lease was published"},
+		{"longer keep", func(o *observation) { addLease(o, 2*time.Hour, time.Minute) }, "the cutoff is"},
+		{"recent row deleted", func(o *observation) { delete(o.after, addLease(o, time.Hour, 7*day-time.Minute)) }, "was deleted"},
+		{"stale row kept", func(o *observation) { addLease(o, time.Hour, 8*day) }, "the stale lease row"},
+		{"row of another manifest written", func(o *observation) { delete(o.before, addLease(o, time.Hour, 0)) }, "appeared"},
+		{"own row not written", func(o *observation) { delete(o.after, ownRow) }, "0 lease rows of the job"},
+		{"late lease ignored", func(o *observation) { o.faultKind, o.atLateLease = lateLease, o.before }, "after a lease row was written"},
 		{"no report", func(o *observation) { o.result.report = nil }, "there is no report"},
 		{"a report that cannot be written", func(o *observation) { o.result.report, o.result.encodeError = nil, "year" },
 			"cannot be written"},
@@ -125,22 +125,20 @@ func TestEvaluate_DetectsEachViolation(t *testing.T) {
 	}
 }
 
-// addLease adds a lease of another resource.
-func addLease(o *observation, seconds int64, written time.Time) key {
-	l := leaseRow{lease: "0123456789", transport: lease.RowName("orders"), seconds: seconds}
-	k := key{transport: lease.TransportName, id: l.id()}
-	o.before[k], o.after[k] = timestamp{at: written}, timestamp{at: written}
+// addLease adds a lease row of another manifest.
+func addLease(o *observation, keep, age time.Duration) key {
+	k := key{transport: lease.TransportName, id: leaseRow{queues: "other", keep: keep, marks: noTime}.id()}
+	o.before[k] = timestamp{at: noon.Add(-age)}
+	o.after[k] = o.before[k]
 	return k
 }
 
 func TestEvaluate_AcceptsRunsThatHonorLeases(t *testing.T) {
 	for name, change := range map[string]func(*observation){
-		"lease as long as the retention": func(o *observation) { addLease(o, 3600, noon.Add(-time.Minute)) },
-		"expired lease deleted": func(o *observation) {
-			delete(o.after, addLease(o, 60, noon.Add(-50*time.Hour)))
-			o.result.rows, o.result.report.RowsDeleted, o.result.report.Message = 3, 3, ""
-		},
-		"late lease honored": func(o *observation) { o.faultKind, o.atLateLease = lateLease, o.after },
+		"keep as long as the retention": func(o *observation) { addLease(o, time.Hour, time.Minute) },
+		"expired keep":                  func(o *observation) { addLease(o, day, 2*day) },
+		"stale row deleted":             func(o *observation) { delete(o.after, addLease(o, time.Hour, 8*day)) },
+		"late lease honored":            func(o *observation) { o.faultKind, o.atLateLease = lateLease, o.after },
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := validObservation()

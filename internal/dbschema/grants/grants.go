@@ -95,7 +95,7 @@ func minimal(spec *v1alpha1.MessagingInboxSpec, roles Roles) []section {
 	if queues := queueGrants(spec, roles.Observe); len(queues) > 0 {
 		sections = append(sections, section{"Read the waiting messages.", queues})
 	}
-	add("Prune and renew records, and write the lease.", roles.Prune, onTable, table, "SELECT", "INSERT", "UPDATE", "DELETE")
+	add("Prune and renew records, and write the lease row.", roles.Prune, onTable, table, "SELECT", "INSERT", "UPDATE", "DELETE")
 	if spec.Pruning.MaxReplicaLag != nil {
 		add("Read the replication lag.", roles.Prune, onRole, "pg_monitor")
 	}

@@ -19,8 +19,6 @@ import (
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/inbox/drill"
-	"github.com/messaginginbox/operator/internal/inbox/lease"
-	"github.com/messaginginbox/operator/internal/inbox/leasetable"
 	"github.com/messaginginbox/operator/internal/observe"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
@@ -72,7 +70,7 @@ func (f *fixture) config(t *testing.T, role string) *postgres.Config {
 func (f *fixture) failures(t *testing.T) string {
 	t.Helper()
 	var all []string
-	for _, operation := range []func(*testing.T) string{f.migrate, f.observe, f.drill, f.prune, f.publishLease} {
+	for _, operation := range []func(*testing.T) string{f.migrate, f.observe, f.drill, f.prune} {
 		if failure := operation(t); failure != "" {
 			all = append(all, failure)
 		}
@@ -111,8 +109,7 @@ func (f *fixture) observe(t *testing.T) string {
 	o := observe.New(f.inbox)
 	o.Connected(t.Context(), connection, config, time.Now)
 	o.InspectTable(t.Context())
-	o.ReadLeases(t.Context())
-	if failure := cmp.Or(o.Facts.Database.Connection, o.Facts.Database.Schema.Failure, o.Facts.Leases.ReadFailure); failure != nil {
+	if failure := cmp.Or(o.Facts.Database.Connection, o.Facts.Database.Schema.Failure); failure != nil {
 		return failure.Message
 	}
 	if !o.Verdict.Met() {
@@ -167,29 +164,6 @@ func (f *fixture) prune(t *testing.T) string {
 		return ""
 	}
 	return report.Message
-}
-
-// publishLease publishes a retention lease as the pruning role.
-func (f *fixture) publishLease(t *testing.T) string {
-	connection, err := f.config(t, f.role(roles.Prune)).Connect(t.Context(), postgres.Short())
-	if err != nil {
-		return dbschema.Classify(err).Message
-	}
-	defer func() { _ = connection.Close(context.Background()) }()
-	if missing := observe.New(f.inbox).MayWriteLease(t.Context(), connection); missing != nil {
-		return missing.Message
-	}
-	contract := runconfig.Contract(&f.inbox.Spec)
-	observed, err := dbschema.Inspect(t.Context(), connection, contract)
-	if err != nil {
-		return dbschema.Classify(err).Message
-	}
-	claim := lease.Claim{ID: "3f2a91bc07", Transports: []string{"orders"}, Retention: time.Hour}
-	err = leasetable.New(contract, observed).Publish(t.Context(), connection, claim)
-	if err != nil {
-		return dbschema.Classify(err).Message
-	}
-	return ""
 }
 
 const fullSpec = `database: {schema: public, secretRef: {name: db, key: url},

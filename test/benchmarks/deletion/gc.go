@@ -15,7 +15,6 @@ import (
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
-	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
@@ -177,10 +176,8 @@ func (b *benchmark) passDay(ctx context.Context, conn *pgx.Conn, s setup) error 
 	}
 	queue := queuescan.NewDoctrineTarget("failed", "doctrine://default", queuescan.Place{}, config)
 	options := pruneOptions(1, time.Minute)
-	options.Lease = lease.ID("benchmark", "orders")
 	options.Renewal = &pruner.Renewal{
-		Scope:  "orders",
-		Policy: redelivery.RenewalPolicy{Interval: time.Hour, Threshold: 12 * time.Hour, Lag: 48 * time.Hour},
+		Rule: lease.Rule{Required: 56 * time.Hour, Threshold: 12 * time.Hour},
 		Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]dsn.Source, error) {
 			return queuescan.Scan(ctx, []queuescan.Target{queue}, visit)
 		},
