@@ -93,7 +93,8 @@ func (l loop) justAbove(ctx context.Context, a *application) (check, error) {
 		return check{}, err
 	}
 	var deleted atomic.Int64
-	deadline := time.Now().Add(eval.retention + 2*time.Minute)
+	// With a broker, runs scan the unused queue table, and so wait for three marks.
+	deadline := time.Now().Add(3*eval.retention + 2*time.Minute)
 	awaitsDeletion := func() bool { return deleted.Load() == 0 && time.Now().Before(deadline) }
 	err = a.whilePruning(ctx, time.Second, func(ctx context.Context) error {
 		report, failure := l.inbox.prune(ctx, a.url, eval.manifest)

@@ -35,15 +35,23 @@ type Rule struct {
 }
 
 // Spacing returns the least time between two marks. It exceeds the window by at least one threshold.
-// Rounding lets the marks survive a small change of the window.
-func (r Rule) Spacing() time.Duration { return redelivery.RoundUp(r.Required) - r.Threshold }
+func (r Rule) Spacing() time.Duration { return roundUp(r.Required) - r.Threshold }
 
 // Keep returns the age below which no run of any manifest may delete a record.
 func (r Rule) Keep() time.Duration {
 	if r.refused() {
 		return 0
 	}
-	return redelivery.RoundUp(max(r.Required, r.RequiredByMaxAge))
+	return roundUp(max(r.Required, r.RequiredByMaxAge))
+}
+
+// roundUp lets a row survive a small change of the window. It leaves a retention of seconds unchanged,
+// which rounding would multiply.
+func roundUp(retention time.Duration) time.Duration {
+	if retention < time.Minute {
+		return retention
+	}
+	return redelivery.RoundUp(retention)
 }
 
 // refused reports whether the manifest's retention is refused. Such a manifest may be a trial or a typo,
