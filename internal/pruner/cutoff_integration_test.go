@@ -104,6 +104,7 @@ func TestPrune_RenewsButKeepsTimestamptzUntilAltered(t *testing.T) {
 			_, alter, _ := strings.Cut(r.Message, ", run ")
 			pgtest.Execute(t, worker, strings.TrimSuffix(alter, "."))
 			must.Equal(t, i.ageInHours("orders") <= 0, true, "the ALTER makes no record older")
+			i.markedAgo(o, time.Minute) // The ALTER can move the lease row into the future, which clears its marks.
 			i.expect(i.prune(o), ResultDone, ReasonCompleted, 999)
 			must.Equal(t, i.number(`SELECT count(*) FROM messenger_inbox WHERE message_id = 'kept'`), 1, "unexpired records")
 		})

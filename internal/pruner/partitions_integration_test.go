@@ -102,7 +102,7 @@ func TestPrune_KeepsRecordsOfPartitionPendingDetach(t *testing.T) {
 func TestPrune_ReportsRecordsOfAttachedPartition(t *testing.T) {
 	t.Parallel()
 	i := newInbox(t)
-	i.partitioned("LIST (consumer)", "FOR VALUES IN ('orders')")
+	i.partitioned("LIST (consumer)", "FOR VALUES IN ('orders', 'messaginginbox.lease')")
 	i.fill(1000, week+time.Hour)
 	i.exec("CREATE TABLE more (LIKE messenger_inbox)")
 	i.exec("INSERT INTO more SELECT 'mails', message_id, handled_at FROM messenger_inbox")

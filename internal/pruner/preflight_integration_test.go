@@ -96,7 +96,7 @@ func TestPrune_NamesMissingPrivilege(t *testing.T) {
 	i.url = i.as("GRANT SELECT ON messenger_inbox TO {role}").URL
 	r := i.prune(i.options())
 	i.expect(r, ResultRefused, errclass.ReasonPermissionDenied, 0)
-	if !strings.Contains(r.Message, "lacks DELETE on") ||
+	if !strings.Contains(r.Message, "lacks INSERT, UPDATE, DELETE on") ||
 		!strings.Contains(r.Message, `GRANT INSERT, UPDATE, DELETE ON "public"."messenger_inbox" TO "r_`) {
 		t.Errorf("message: %s", r.Message)
 	}

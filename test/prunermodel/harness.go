@@ -84,7 +84,7 @@ func (s *harness) set(ctx context.Context, d random, t table, c *content) error 
 	isolation := pick(d, "read committed", "read committed", "repeatable read", "serializable")
 	s.snapshots = isolation != "read committed"
 	statements := append(t.create(),
-		t.sql("GRANT USAGE ON SCHEMA {schema} TO "+role), t.sql("GRANT SELECT, DELETE ON {table} TO "+role),
+		t.sql("GRANT USAGE ON SCHEMA {schema} TO "+role), t.sql("GRANT SELECT, INSERT, UPDATE, DELETE ON {table} TO "+role),
 		fmt.Sprintf("ALTER ROLE %s SET TimeZone = %s", role, literal(pick(d, "UTC", "Asia/Tokyo", "America/Los_Angeles"))),
 		fmt.Sprintf("ALTER ROLE %s SET DateStyle = %s", role, literal(pick(d, "ISO, MDY", "German", "SQL, DMY"))),
 		fmt.Sprintf("ALTER ROLE %s SET default_transaction_isolation = %s", role, literal(isolation)))
