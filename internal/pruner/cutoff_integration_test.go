@@ -54,7 +54,9 @@ func TestPrune_KeepsRecordAtCutoff(t *testing.T) {
 				i.exec(`INSERT INTO messenger_inbox VALUES ('orders', $1, '`+at+`')`, fmt.Sprint(n))
 			}
 			i.pruneBefore(c.cutoff)
-			left, kept := i.count(), i.number(`SELECT count(*) FROM messenger_inbox WHERE CASE consumer WHEN 'orders' THEN message_id::int >= $1 END`, len(c.expired))
+			left := i.count()
+			kept := i.number(`SELECT count(*) FROM messenger_inbox
+				WHERE CASE consumer WHEN 'orders' THEN message_id::int >= $1 END`, len(c.expired))
 			if left != int64(len(c.kept)) || kept != left {
 				t.Errorf("%d records are left, %d of those that must stay; want %d", left, kept, len(c.kept))
 			}

@@ -22,7 +22,8 @@ func TestPrune_RefusesReadOnlyServer(t *testing.T) {
 		must.Contain(t, r.Message, "replica")
 	})
 	t.Run("a role that is read-only by default", func(*testing.T) {
-		i.url = i.as("GRANT SELECT, INSERT, UPDATE, DELETE ON messenger_inbox TO {role}", "ALTER ROLE {role} SET default_transaction_read_only = on").URL
+		i.url = i.as("GRANT SELECT, INSERT, UPDATE, DELETE ON messenger_inbox TO {role}",
+			"ALTER ROLE {role} SET default_transaction_read_only = on").URL
 		i.expect(i.prune(i.options()), ResultRefused, errclass.ReasonReadOnly, 0)
 	})
 }

@@ -31,7 +31,8 @@ func TestPrune_DeletesInterleavedTransportsTogether(t *testing.T) {
 	o := i.options()
 	o.BatchSize, o.Transports = 100, []string{"transport 0", "transport 1", "transport 2", "transport 3"}
 	report := must.Get(Prune(t.Context(), i.connect(i.url), o, func(p Progress) {
-		must.Equal(t, i.number("SELECT count(*) FROM messenger_inbox WHERE CASE WHEN message_id ~ '^[0-9]+$' THEN message_id::int <= $1 END", p.RowsDeleted), 0)
+		must.Equal(t, i.number(`SELECT count(*) FROM messenger_inbox
+			WHERE CASE WHEN message_id ~ '^[0-9]+$' THEN message_id::int <= $1 END`, p.RowsDeleted), 0)
 	})).Or(t)
 	i.expect(report, ResultDone, ReasonCompleted, 1000)
 	must.Equal(t, report.Batches, 10)
