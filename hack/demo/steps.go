@@ -24,9 +24,9 @@ var baseManifest string
 const (
 	database      = "orders"
 	aloneDatabase = "symfony_alone"
-	// initialHold covers the manifest's maxHandlerTime plus the margin. A new resource deletes no
-	// records for that long after its first scan.
-	initialHold = 3 * time.Second
+	// initialHold covers the spacing of snapshots: twice the manifest's maxHandlerTime plus the margin,
+	// and rounding. A scan is the second mark only that long after the first.
+	initialHold = 5 * time.Second
 	// ageMargin makes a message slightly older than its nominal age. PostgreSQL rounds created_at to
 	// the nearest second, which can be in the future, and the audit rounds ages down: 2d would be 47h.
 	ageMargin = time.Minute

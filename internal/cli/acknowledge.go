@@ -21,16 +21,7 @@ import (
 var acknowledgeEffects = map[string]string{
 	v1alpha1.ReasonRecordsLost: "ends the warning and its alert, and lets the operator recreate a dropped table empty. " +
 		"A redelivered message whose record is lost is handled twice.",
-	v1alpha1.ReasonRenewalOverdue: onlyEndsWarning,
-}
-
-const onlyEndsWarning = "only ends the warning and its alert. It restores no record and permits no deletion."
-
-// acknowledgeable is an event that the user can acknowledge.
-type acknowledgeable struct {
-	id string
-	// description gives the event and the effect of acknowledging it.
-	description string
+	v1alpha1.ReasonRenewalOverdue: "only ends the warning and its alert. It restores no record and permits no deletion.",
 }
 
 // acknowledgeCommand holds the options of the acknowledge command.
@@ -43,14 +34,13 @@ func newAcknowledgeCommand() *cobra.Command {
 	a := &acknowledgeCommand{cluster: newCluster()}
 	command := &cobra.Command{
 		Use:   "acknowledge NAME [ID]",
-		Short: "End a warning early, or release an abandoned lease",
+		Short: "End a warning early",
 		Long: `Without an ID, lists the warnings that can be acknowledged and what each would
 permit, and changes nothing.
 
 With an ID, prints the same for that warning, sets the annotation
 ` + v1alpha1.AcknowledgeAnnotation + ` and waits until the warning has ended. An ID
-names one event and never covers a later one. The ID of a reverted change, which
-the condition RetentionSafe shows, works in the same way.
+names one event and never covers a later one.
 
 Exit code 0: the warnings were listed, or the warning has ended. 3: --timeout
 expired. 1: the ID is unknown, or an error.`,
@@ -87,11 +77,11 @@ func (a *acknowledgeCommand) run(command *cobra.Command, arguments []string) err
 		return listAcknowledgeable(out, inbox, invocation)
 	}
 	id := arguments[1]
-	event := findAcknowledgeable(inbox, id)
-	if event == nil {
+	warning := findAcknowledgeable(inbox, id)
+	if warning == nil {
 		return explainUnknownID(inbox, id, invocation)
 	}
-	if err = printLine(out, "%s", event.description); err != nil {
+	if err = printLine(out, "%s", describeAcknowledgement(warning)); err != nil {
 		return err
 	}
 	if _, err = connected.annotate(ctx, name, v1alpha1.AcknowledgeAnnotation, id); err != nil {
@@ -116,21 +106,21 @@ func (a *acknowledgeCommand) target(inbox *v1alpha1.MessagingInbox) string {
 	return target
 }
 
-// acknowledgeables returns the warnings that have an id, and a reverted change that postpones pruning.
-func acknowledgeables(inbox *v1alpha1.MessagingInbox) []acknowledgeable {
-	var events []acknowledgeable
+// acknowledgeables returns the warnings that have an id.
+func acknowledgeables(inbox *v1alpha1.MessagingInbox) []*v1alpha1.Warning {
+	var warnings []*v1alpha1.Warning
 	for i := range inbox.Status.Warnings {
 		if w := &inbox.Status.Warnings[i]; w.ID != "" {
-			events = append(events, acknowledgeable{id: w.ID, description: describeAcknowledgement(w)})
+			warnings = append(warnings, w)
 		}
 	}
-	return events
+	return warnings
 }
 
-func findAcknowledgeable(inbox *v1alpha1.MessagingInbox, id string) *acknowledgeable {
-	for _, event := range acknowledgeables(inbox) {
-		if event.id == id {
-			return &event
+func findAcknowledgeable(inbox *v1alpha1.MessagingInbox, id string) *v1alpha1.Warning {
+	for _, w := range acknowledgeables(inbox) {
+		if w.ID == id {
+			return w
 		}
 	}
 	return nil
@@ -143,8 +133,8 @@ func describeAcknowledgement(w *v1alpha1.Warning) string {
 
 func listAcknowledgeable(out io.Writer, inbox *v1alpha1.MessagingInbox, invocation string) error {
 	var entries []string
-	for _, event := range acknowledgeables(inbox) {
-		entries = append(entries, event.description+"\n  "+invocation+" "+display.OneLine(event.id))
+	for _, w := range acknowledgeables(inbox) {
+		entries = append(entries, describeAcknowledgement(w)+"\n  "+invocation+" "+display.OneLine(w.ID))
 	}
 	if len(entries) == 0 {
 		return printLine(out, "%s has no warning that can be acknowledged.", resourceName(inbox.Name))

@@ -41,8 +41,7 @@ secretRef fields that a cluster needs.
 ` + environmentHelp + `
 
 Exit code 0: every resource would be Ready. 1: a resource would not be Ready or
-not be pruned, a manifest is invalid, the table or a queue could not be read, or
-the renewal of --lease is overdue.
+not be pruned, a manifest is invalid, or the table or a queue could not be read.
 
 The check is no monitor: it passes if no run has ever happened. Monitor the exit
 code of "inbox prune" instead.`,
@@ -91,7 +90,7 @@ type checkReport struct {
 	Conditions        []metav1.Condition `json:"conditions"`
 	// Warnings omits the warnings that require table history.
 	Warnings []v1alpha1.Warning `json:"warnings,omitempty"`
-	// Retention has the ages and the leases of other resources in the table.
+	// Retention has the required retention and the ages at which records are deleted.
 	Retention *v1alpha1.RetentionStatus `json:"retention"`
 	// Unread lists the failed queries. If there are any, Ready is not True.
 	Unread []string `json:"unread,omitempty"`

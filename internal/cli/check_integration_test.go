@@ -129,9 +129,8 @@ func TestCheck_ReportsFailedQueries(t *testing.T) {
 		unknown          []string
 	}{
 		"a locked table": {`CREATE INDEX ON messenger_inbox (consumer, handled_at)`, "messenger_inbox",
-			[]string{"leases: "}},
-		// Leases are read from another partition. Without a timestamp index, the newest records are not
-		// queried.
+			[]string{"transport names: "}},
+		// Without a timestamp index, the newest records are not queried.
 		"a locked partition": {``, "of_orders", []string{"transport names: "}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -35,7 +35,7 @@ func withSlowLogin(t *testing.T, database string) string {
 
 func TestCommands_HonorLongerConnectTimeout(t *testing.T) {
 	t.Parallel()
-	// A run connects several times: to inspect the table, to publish its lease, to prune and to scan.
+	// A run connects several times: to inspect the table, to prune and to scan.
 	t.Run("prune", func(t *testing.T) {
 		t.Parallel()
 		inbox := newApplication(t)

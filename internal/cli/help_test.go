@@ -53,7 +53,7 @@ func TestHelp_ListsCommandsOnOneScreen(t *testing.T) {
 		must.Equal(t, strings.Count(text, "\n") <= 24, true, text)
 	}
 	must.Contain(t, help(t, rootName), "\nDescribe the application:\n  import  ", "\nInspect the database:\n  audit  ",
-		"\nRun without the operator:\n  migrate  ", "\n  release-lease  Remove", "\nExamples:\n", "manager, version.")
+		"\nRun without the operator:\n  migrate  ", "\nExamples:\n", "manager, version.")
 }
 
 func TestHelp_StartsWithUsageAndExamples(t *testing.T) {

@@ -24,7 +24,7 @@ func TestAuditAndPrune_SayThatTableHasNoRecords(t *testing.T) {
 		o := finish(t, command(url, append(arguments, "-f", file)...), nil).must(t, exitDone)
 		return o.stdout + o.stderr
 	}
-	must.Equal(t, run("prune", "--quiet"), "") // It writes a lease, which is no record.
+	must.Equal(t, run("prune", "--quiet"), "") // It writes a lease row, which is no record.
 	must.Contain(t, run("prune"), "Done:", note)
 	must.Contain(t, run("audit"), note)
 

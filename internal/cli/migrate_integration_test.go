@@ -127,7 +127,6 @@ func TestCommands_FollowSearchPath(t *testing.T) {
 	run(exitDone, "t1.messenger_messages", "prune", "-f", file)
 	run(exitDone, "t1.messenger_inbox", "audit")
 	run(exitDone, "", "drill")
-	run(exitFailure, "t1.messenger_inbox has no lease", "release-lease", "0123456789", "-f", file)
 
 	// Tenant t1's queue must not be used to audit another tenant's records.
 	pgtest.ExecuteAt(t, database, "CREATE SCHEMA t2", "SET search_path = t2", symfony.InboxTable, symfony.InboxIndex)

@@ -113,7 +113,7 @@ func TestOperator_IsNeverWorseThanSymfonyAlone(t *testing.T) {
 				t.Parallel()
 				alone, managed := newShop(t, retention, ""), newShop(t, retention, situation.transports)
 				for _, s := range []*shop{alone, managed} {
-					s.wait(2) // The first hold ends.
+					s.wait(2) // The first marks are set.
 					situation.play(s)
 				}
 
@@ -134,7 +134,7 @@ func TestPrune_DeletesRecordOfUnseenMessageOnlyWithPeriod(t *testing.T) {
 			s.execute("CREATE SCHEMA elsewhere", "CREATE TABLE elsewhere.failed (LIKE messenger_messages INCLUDING ALL)")
 			m := s.handleAndKeep("php-plain", "elsewhere.failed", "failed")
 			s.execute("UPDATE messenger_inbox SET handled_at = handled_at - interval '362 days'")
-			s.wait(2) // The first hold ends.
+			s.wait(2) // The first marks are set.
 			s.mustPrune()
 			s.redeliver(m)
 			must.Equal(t, s.effects()[m.id], wantEffects)

@@ -33,9 +33,9 @@ func newPruneCommand() *cobra.Command {
 that wait in a failure queue or an outbox, and deletes expired records in short
 transactions. The retention, transports and limits come from the manifest.
 
-If queues are scanned, run the command at least daily. The first run can put
-deletion on hold; the output says until when. A run that comes too late to stay
-ahead of Symfony's garbage collection still renews and deletes, but fails.
+If queues are scanned, run the command at least daily. The first runs keep
+expired records on hold; the output says until when. A run that comes too late
+to stay ahead of Symfony's garbage collection renews and deletes, but fails.
 
 If the operator manages the table, use "kubectl inbox prune NAME --now".
 

@@ -26,8 +26,8 @@ func newStatusCommand() *cobra.Command {
 		Short: "Show the status of a resource and the next steps",
 		Long: `Shows a resource's readiness, its retention, the table, the last and next runs,
 the transports, the checks and the next steps. With -A, or without a name in a
-namespace that has several resources, it prints one line per resource, with its
-lease id. -o wide shows all messages.
+namespace that has several resources, it prints one line per resource.
+-o wide shows all messages.
 
 Exit code 0: the status was printed, even if the resource is not ready. 1: an
 error. To test or wait for readiness, use "kubectl wait --for=condition=Ready".`,

@@ -142,7 +142,7 @@ func TestParse_RejectsInvalidManifests(t *testing.T) {
 			"  transports: [{name: a, type: amqp, dispatchesAfterCurrentBus: [mail]}]",
 			"each transport in dispatchesAfterCurrentBus must be declared",
 		},
-		"name reserved for leases": {
+		"name reserved for lease rows": {
 			"  transports: [{name: messaginginbox.lease, type: amqp}]", "is reserved",
 		},
 		"name reserved for drills": {

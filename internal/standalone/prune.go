@@ -22,8 +22,7 @@ type Pruning struct {
 	Run *runconfig.Config
 	// Refusal reports why no record may be deleted. It is nil if deletion is allowed.
 	Refusal *pruner.Report
-	// Warnings name what would otherwise go unnoticed: undeclared transports, missing tables,
-	// and leases that postpone deletion.
+	// Warnings name what would otherwise go unnoticed: undeclared transports and missing tables.
 	Warnings []string
 	// Locks names the sessions that have locked the table, or is empty.
 	Locks string

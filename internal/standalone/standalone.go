@@ -1,6 +1,6 @@
 // Package standalone evaluates and prunes manifests without a cluster. It gathers the facts that the
 // controller would gather for a new resource, and passes them to the same policy.Evaluate. Only
-// LowerLease and the methods of Pruning write to a database.
+// Pruning.Execute writes to a database.
 package standalone
 
 import (
@@ -42,8 +42,7 @@ func (r Result) Ready() bool {
 }
 
 // Manifests evaluates each manifest on its own. It inspects the database and the
-// queues that env names. If env is nil, it opens no connection. It ignores a manifest's status,
-// except for the lease id.
+// queues that env names. If env is nil, it opens no connection. It ignores a manifest's status.
 func Manifests(ctx context.Context, inboxes []*v1alpha1.MessagingInbox, env runconfig.Env) []Result {
 	results := make([]Result, 0, len(inboxes))
 	for _, inbox := range inboxes {

@@ -52,8 +52,7 @@ func (v *view) aligned() string {
 	return out.String()
 }
 
-// List returns one line for each resource. The line includes the lease id, so that a reader can find
-// the owner of a lease that another resource reports.
+// List returns one line for each resource.
 func List(inboxes []v1alpha1.MessagingInbox, options Options) string {
 	v := &view{Options: options}
 	v.row("NAMESPACE", "NAME", "STATUS")
@@ -101,7 +100,7 @@ func Show(inbox *v1alpha1.MessagingInbox, options Options) string {
 	return v.aligned()
 }
 
-// runMessage writes the message of the last run while deletion is delayed, because only the run knows the cause.
+// runMessage writes the message of the last run if it left expired records, because only the run knows the cause.
 func (v *view) runMessage(run *v1alpha1.PruningRun) {
 	if run == nil || run.Message == "" {
 		return

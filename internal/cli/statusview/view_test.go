@@ -53,7 +53,7 @@ func TestShow_PrintsEachWarningOnce(t *testing.T) {
 			Reason: v1alpha1.ReasonRecordsLost, Message: "Records are gone.", Critical: true,
 			Until: new(metav1.NewTime(now.Add(47 * time.Hour))),
 		},
-		{Reason: v1alpha1.ReasonStatusUnreadable, Message: "The working state is lost.", HoldsDeletion: true},
+		{Reason: v1alpha1.ReasonUnreadableMessages, Message: "A message has no readable id."},
 	}
 	inbox.Status.Conditions = append(inbox.Status.Conditions, policy.RecordsProtected(inbox.Status.Warnings))
 	compare(t, "warnings", Show(inbox, Options{Now: now}))
@@ -98,16 +98,15 @@ func TestShowAndList_ReportReadiness(t *testing.T) {
 	}
 }
 
-func TestList_ShowsOwnLeaseOfEachResource(t *testing.T) {
-	owner, unreconciled := read(t), read(t)
-	owner.Status.Retention.Lease = "0a1b2c3d4e"
+func TestList_ShowsEachResource(t *testing.T) {
+	ready, unreconciled := read(t), read(t)
 	unreconciled.Name = "new"
 	unreconciled.Status = v1alpha1.MessagingInboxStatus{}
-	list := List([]v1alpha1.MessagingInbox{*owner, *unreconciled}, Options{Now: now})
+	list := List([]v1alpha1.MessagingInbox{*ready, *unreconciled}, Options{Now: now})
 	must.Contain(t, list,
-		"NAMESPACE  NAME    LEASE       STATUS\n",
-		"shop       orders  0a1b2c3d4e  Ready",
-		"shop       new     -           Not reconciled")
+		"NAMESPACE  NAME    STATUS\n",
+		"shop       orders  Ready",
+		"shop       new     Not reconciled")
 }
 
 func TestList_OmitsDeclaredGaps(t *testing.T) {
@@ -135,24 +134,20 @@ func TestShow_PutsFaultBeforeDeclaredGap(t *testing.T) {
 	must.Contain(t, Show(inbox, Options{Now: now}), "Ready, with a warning (RunFailed)")
 }
 
-func TestShow_PrintsRunMessageWhileDeletionIsDelayed(t *testing.T) {
-	const message = "The scanned queues have changed, which restarts the hold."
+func TestShow_PrintsRunMessageIfExpiredRecordsRemain(t *testing.T) {
+	const message = "Some expired records are on hold."
 	inbox := read(t)
-	inbox.Status.Pruning.LastRun.Message = message
-	must.Contain(t, Show(inbox, Options{Now: now}), "Last run:     "+message)
-
-	inbox.Status.Renewal.HoldUntil.Time = now.Add(-time.Second)
-	must.Equal(t, strings.Contains(Show(inbox, Options{Now: now}), message), false, "the message outlasts the hold")
+	run := inbox.Status.Pruning.LastRun
+	run.Message = message
+	must.Equal(t, strings.Contains(Show(inbox, Options{Now: now}), message), false, "the message is shown without a hold")
 	must.Contain(t, Show(inbox, Options{Now: now, Wide: true}), message)
 
-	inbox.Status.WorkingState = `{"version":2,"behindSince":"2026-11-22T12:00:00Z"}`
-	must.Contain(t, Show(inbox, Options{Now: now}), message)
-}
+	run.HoldUntil = new(metav1.NewTime(now.Add(time.Hour)))
+	must.Contain(t, Show(inbox, Options{Now: now}), "Last run:", message)
 
-func TestShow_OmitsEndedHold(t *testing.T) {
-	inbox := read(t)
-	inbox.Status.Renewal.HoldUntil.Time = now.Add(-time.Second)
-	must.Contain(t, Show(inbox, Options{Now: now}), "scan 15m ago, deadline")
+	run.HoldUntil = nil
+	run.LastingHold = true
+	must.Contain(t, Show(inbox, Options{Now: now}), "Last run:", message)
 }
 
 func TestShow_RemovesControlCharacters(t *testing.T) {

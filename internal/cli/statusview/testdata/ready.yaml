@@ -7,9 +7,8 @@ status:
     required: 109h
     applicationPeriod: 168h
     pruneAfter: 194h
-    otherLeases: [{id: 3f2a91bc07, retention: 30h, expires: "2026-12-30T12:00:00Z"}]
   table: {rows: 1234567, bytes: 187695104, oldestRecord: "2026-11-23T08:00:00Z"}
-  renewal: {lastScan: "2026-11-30T11:45:00Z", holdUntil: "2026-12-01T18:00:00Z", deadline: "2026-12-05T12:00:00Z"}
+  renewal: {lastScan: "2026-11-30T11:45:00Z", deadline: "2026-12-05T12:00:00Z"}
   pruning:
     nextRun: "2026-11-30T12:12:00Z"
     lastRun:
