@@ -10,10 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/controllers/jobs"
 	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
-	"github.com/messaginginbox/operator/internal/pruner"
-	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
@@ -29,30 +26,13 @@ func (s *harness) skewManagerClock(t *testing.T, by time.Duration) {
 
 const largeSkew = 60 * 24 * time.Hour
 
-func TestClockAhead_KeepsPreviousRetention(t *testing.T) {
+func TestClockAhead_KeepsLongerRetention(t *testing.T) {
 	t.Parallel()
-	s := newHarness(t,
-		"transports: [{name: orders, type: amqp, failureTransport: failed}, "+
-			"{name: failed, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 100h}}]\n"+
-			"  pruning: {schedule: '* * * * *'}")
-	s.step(t)
-	needed := redelivery.RoundUp(*s.state().Required)
-	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
-		spec.Transports = spec.Transports[:1]
-		spec.Transports[0].FailureTransport = ""
-		spec.Retention.Period = periodOf(48 * time.Hour)
-	})
-	s.step(t)
-	for _, job := range s.jobs(t) {
-		if !jobs.Finished(&job) {
-			s.finishJob(t, &job, 0, &pruner.Report{Result: pruner.ResultDone})
-		}
-	}
-	s.skewManagerClock(t, largeSkew)
-	s.step(t)
-	if job := activeJob(t, s.jobs(t)); configOf(t, job).Prune.Retention.Duration != needed {
-		t.Errorf("records are not kept for %s: %+v", needed, configOf(t, job).Prune)
-	}
+	s := newHarness(t, longWindow)
+	s.runNow(t)
+	change(t, s.inbox, shortenWindow)
+	s.now = s.now.Add(largeSkew)
+	s.mustPruneAfter(t, 330*time.Hour)
 }
 
 func TestClockAhead_DoesNotRecreateTable(t *testing.T) {

@@ -15,7 +15,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/support/wait"
@@ -28,9 +27,7 @@ func TestDatabase_CreatesTableAndBecomesReady(t *testing.T) {
 	inbox := createManaged(t, target, "")
 
 	ready := awaitReadyParity(t, inbox)
-	if count := pgtest.ValueAt[int64](
-		t, target, "SELECT count(*) FROM public.messenger_inbox WHERE consumer <> '"+lease.TransportName+"'",
-	); count != 0 {
+	if count := pgtest.ValueAt[int64](t, target, "SELECT count(*) FROM public.messenger_inbox"); count != 0 {
 		t.Errorf("the new table has %d rows", count)
 	}
 	for conditionType, status := range map[string]metav1.ConditionStatus{

@@ -37,11 +37,6 @@ func (s *harness) editStatus(t *testing.T, patch string) {
 		client.RawPatch(types.MergePatchType, []byte(`{"status": `+patch+`}`))))
 }
 
-func (s *harness) acknowledgeReset(t *testing.T) {
-	t.Helper()
-	s.acknowledge(t, s.state().Reset.ID)
-}
-
 func TestUnreadableStatus_KeepsListsAndValidState(t *testing.T) {
 	t.Parallel()
 	s := newHarness(t, "")
@@ -54,32 +49,18 @@ func TestUnreadableStatus_KeepsListsAndValidState(t *testing.T) {
 	must.Equal(t, all.Items[0].Status.Schema.TableID, s.inbox.Status.Schema.TableID, "tableID")
 }
 
-func TestUnreadableStatus_StopsDeletionUntilAcknowledged(t *testing.T) {
+func TestUnreadableStatus_IsRebuilt(t *testing.T) {
 	t.Parallel()
 	s := newHarness(t, "pruning: {schedule: '* * * * *'}")
-	s.step(t)
-	for _, patch := range []string{undecodableStatus, undecodableStatus, `{"workingState": "{\"version\":99}"}`, `{"workingState": null}`} {
-		s.advance(t, 2*time.Minute)
-		s.mustHaveJobs(t, 1)
+	s.runNow(t)
+	for _, patch := range []string{undecodableStatus, `{"workingState": "{\"version\":99}"}`, `{"workingState": null}`} {
+		before := s.inbox.Status.Pruning.LastRun.Job
 		s.editStatus(t, patch)
-		s.mustRefuse(t)
-		id := s.state().Reset.ID
 		s.restart(t)
 		s.advance(t, 2*time.Minute)
-		must.Equal(t, s.mustWarn(t, v1alpha1.ReasonStatusUnreadable).ID, id)
-		s.mustHaveJobs(t, 0)
-
-		s.acknowledgeReset(t)
+		must.Equal(t, s.inbox.Status.Undecodable, false, "undecodable after", patch)
 		s.mustBeSafe(t)
+		must.Equal(t, s.runJob(t).Job != before, true, "a new run after", patch)
+		s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
 	}
-}
-
-func TestUnreadableStatus_DoesNotRecreateTable(t *testing.T) {
-	t.Parallel()
-	s := newHarness(t, "pruning: {suspend: true}")
-	s.editStatus(t, `{"workingState": "invalid"}`)
-	s.step(t)
-	s.mustBe(t, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonRecordsLost)
-	s.acknowledgeReset(t)
-	s.mustBe(t, v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
 }

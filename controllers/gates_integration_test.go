@@ -97,13 +97,15 @@ func TestRoles_ReportsMissingPrivilegesBeforeJob(t *testing.T) {
 		wantText           []string
 		fix                string
 	}{
-		"no DELETE": {"GRANT SELECT ON messenger_inbox TO {role}", v1alpha1.ReasonPermissionDenied,
+		"no INSERT": {"GRANT SELECT, UPDATE, DELETE ON messenger_inbox TO {role}", v1alpha1.ReasonPermissionDenied,
+			[]string{"lacks INSERT on public.messenger_inbox"}, "GRANT INSERT ON messenger_inbox TO {role}"},
+		"no DELETE": {"GRANT SELECT, INSERT, UPDATE ON messenger_inbox TO {role}", v1alpha1.ReasonPermissionDenied,
 			[]string{
 				"lacks DELETE on public.messenger_inbox", `GRANT DELETE ON "public"."messenger_inbox" TO "{role}"`,
 			}, `GRANT DELETE ON "public"."messenger_inbox" TO "{role}"`},
 		"no privileges": {"SELECT 1", v1alpha1.ReasonPermissionDenied,
-			[]string{"lacks SELECT, DELETE"}, "GRANT SELECT, DELETE ON messenger_inbox TO {role}"},
-		"row-level security": {"GRANT SELECT, DELETE ON messenger_inbox TO {role}; " +
+			[]string{"lacks SELECT, INSERT, UPDATE, DELETE"}, "GRANT SELECT, INSERT, UPDATE, DELETE ON messenger_inbox TO {role}"},
+		"row-level security": {"GRANT SELECT, INSERT, UPDATE, DELETE ON messenger_inbox TO {role}; " +
 			"ALTER TABLE messenger_inbox ENABLE ROW LEVEL SECURITY", v1alpha1.ReasonRowLevelSecurity,
 			[]string{`from the role "{role}"`, "BYPASSRLS"}, "ALTER ROLE {role} BYPASSRLS"},
 	} {
@@ -140,7 +142,7 @@ func TestRoles_FailedCheckKeepsActiveRun(t *testing.T) {
 			"  pruning: {schedule: '* * * * *'}")
 	pgtest.ExecuteAt(t, s.target(t), doctrineTable)
 	own := pgtest.NewRole(t, s.target(t),
-		"ALTER ROLE {role} CONNECTION LIMIT 1; GRANT SELECT, DELETE ON messenger_inbox TO {role}").URL
+		"ALTER ROLE {role} CONNECTION LIMIT 1; GRANT SELECT, INSERT, UPDATE, DELETE ON messenger_inbox TO {role}").URL
 	addOtherURL(t, s.inbox.Namespace, own)
 	s.step(t)
 	s.mustHaveJobs(t, 1)
@@ -171,26 +173,6 @@ func addOtherURL(t *testing.T, namespace, address string) {
 	must.Succeed(t, kube.Get(t.Context(), client.ObjectKey{Namespace: namespace, Name: "database"}, secret))
 	secret.Data["other"] = []byte(address)
 	must.Succeed(t, kube.Update(t.Context(), secret))
-}
-
-// A stopped run's pod may be lost with its node before it reports its deletions.
-func TestWindowGrowth_WarnsDuringRun(t *testing.T) {
-	t.Parallel()
-	s := newHarness(t,
-		"transports: [{name: orders, type: amqp}]\n  retention: {period: 168h}\n  pruning: {schedule: '* * * * *'}")
-	s.step(t)
-	job := s.mustHaveJobs(t, 1)[0]
-	s.addRecord(t)
-	job.Status.StartTime, job.Status.Active, job.Status.Ready = &job.CreationTimestamp, 1, new(int32(1))
-	must.Succeed(t, kube.Status().Update(t.Context(), &job))
-	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
-		spec.Retention.Period = periodOf(1000 * time.Hour)
-		spec.Retention.ApplicationPeriod = v1alpha1.ApplicationNeverDeletes
-		spec.Redelivery.MaxDowntime = &v1alpha1.Duration{Duration: metav1.Duration{Duration: 700 * time.Hour}}
-	})
-	s.step(t)
-	must.Equal(t, s.inbox.Status.Pruning.LastRun.Result, v1alpha1.RunStopped)
-	s.mustWarn(t, v1alpha1.ReasonWindowGrew)
 }
 
 // On a busy server, a resource has to wait for a reconcile slot.

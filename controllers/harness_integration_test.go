@@ -151,6 +151,12 @@ func activeJob(t *testing.T, all []batchv1.Job) *batchv1.Job {
 	return &active[0]
 }
 
+// hasActiveJob reports whether a pruning Job is unfinished.
+func (s *harness) hasActiveJob(t *testing.T) bool {
+	t.Helper()
+	return slices.ContainsFunc(s.jobs(t), func(job batchv1.Job) bool { return !jobs.Finished(&job) })
+}
+
 // mustHaveJobs asserts the number of pruning Jobs and returns them.
 func (s *harness) mustHaveJobs(t *testing.T, count int) []batchv1.Job {
 	t.Helper()

@@ -71,7 +71,7 @@ func (s *harness) mustReportBounds(t *testing.T, warning v1alpha1.Warning, oldes
 			t.Errorf("a bound is %s ago, want about %s", got, age)
 		}
 	}
-	window := *s.state().Required
+	window := s.requiredRetention()
 	if lasts := warning.Until.Sub(lost.To); lasts < window || lasts > window+time.Second {
 		t.Errorf("until is %s after to, want the window of %s", lasts, window)
 	}

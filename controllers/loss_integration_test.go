@@ -66,17 +66,6 @@ func (s *harness) mustHaveLost(t *testing.T, cause lossdetect.Cause) v1alpha1.Wa
 	return warning
 }
 
-func TestLoss_ReachesLeaseWithTheWarning(t *testing.T) {
-	t.Parallel()
-	s := newSteadyState(t, steadySpec)
-	conn := pgtest.Connect(t, s.target(t))
-	pgtest.Execute(t, conn, `DELETE FROM messenger_inbox WHERE consumer = 'orders'`)
-	s.stepUntil(t, func() bool { return len(s.inbox.Status.Warnings) > 0 })
-	var claims int
-	must.Succeed(t, conn.QueryRow(t.Context(), `SELECT count(*) FROM messenger_inbox WHERE message_id LIKE '% lost=%'`).Scan(&claims))
-	must.Equal(t, claims, 2, "claims that have the loss")
-}
-
 func TestLoss_EndsOnAcknowledgementOrExpiry(t *testing.T) {
 	t.Parallel()
 	s := newSteadyState(t, steadySpec)
@@ -211,8 +200,7 @@ func TestLoss_IgnoresHiddenRecords(t *testing.T) {
 			"CREATE POLICY recent ON messenger_inbox USING (handled_at > now() AT TIME ZONE 'utc' - interval '1 hour')")
 	putSecret(t, s.inbox.Namespace, "url", role.URL)
 	s.step(t)
-	s.mustBe(t, v1alpha1.ConditionRecordsProtected, metav1.ConditionFalse, v1alpha1.ReasonLeaseUnwritable)
-	must.Equal(t, len(s.inbox.Status.Warnings), 1, "warnings")
+	must.Equal(t, len(s.inbox.Status.Warnings), 0, "warnings")
 	s.mustBe(t, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonRowLevelSecurity)
 }
 

@@ -33,7 +33,7 @@ func snapshotOf(d *policy.Decision, now time.Time) *metrics.Snapshot {
 		Conditions: map[string]float64{},
 		Transports: transportSnapshots(inbox, now),
 	}
-	// The condition also exists if the lease could never be read. It is never True without a last scan.
+	// The condition is never True without a last scan, so its transition is when the wait began.
 	renewed := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionRecordsRenewed)
 	if snapshot.Renewal.LastScan.IsZero() && renewed != nil {
 		snapshot.Renewal.PendingSince = renewed.LastTransitionTime.Time

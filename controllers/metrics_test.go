@@ -150,7 +150,7 @@ func TestRenewalSnapshot_ExpectsScheduledPauseThatEndsBeforeDeadline(t *testing.
 		inbox.Status.Renewal = &v1alpha1.RenewalStatus{
 			LastScan: &metav1.Time{Time: friday}, Deadline: &metav1.Time{Time: friday.Add(deadline)},
 		}
-		must.Equal(t, renewalSnapshot(inbox, policy.Evaluate(inbox, &policy.Facts{}, time.Now()).Renewal.Policy.Interval).Interval.Truncate(time.Hour), want, deadline)
+		must.Equal(t, renewalSnapshot(inbox, 12*time.Hour).Interval.Truncate(time.Hour), want, deadline)
 	}
 }
 

@@ -62,9 +62,6 @@ func verdictOf(inbox *v1alpha1.MessagingInbox, further ...string) string {
 		v1alpha1.ConditionRecordsProtected,
 	}, further...) {
 		if found := meta.FindStatusCondition(inbox.Status.Conditions, conditionType); found != nil {
-			if found.Reason == v1alpha1.ReasonLeaseUnwritable { // inbox check writes no lease, so it has no such warning.
-				found = new(policy.RecordsProtected(nil))
-			}
 			if found.Type == v1alpha1.ConditionRecordsProtected && found.Reason == v1alpha1.ReasonNotInspected {
 				found = new(policy.RecordsProtected(nil)) // inbox check cannot know of an earlier connection.
 			}
@@ -175,12 +172,12 @@ func TestParity_Renewal(t *testing.T) {
 			}) {
 				t.Fatalf("inbox check predicted %s, but the controller reports\n%s", want, describe(inbox))
 			}
-			checked := runCheck(t, inbox) // now with the resource's lease
-			must.Equal(t, verdictOf(checked, v1alpha1.ConditionRecordsRenewed), want)
+			checked := runCheck(t, inbox)
+			must.Equal(t, verdictOf(checked, v1alpha1.ConditionRecordsRenewed), verdictOf(predicted, v1alpha1.ConditionRecordsRenewed))
 			must.Equal(t, verdictOf(inbox, v1alpha1.ConditionCoverageComplete),
 				verdictOf(checked, v1alpha1.ConditionCoverageComplete))
-			if required := policy.Load(inbox).State.Required; required != nil {
-				must.Equal(t, *policy.Load(checked).State.Required, *required)
+			if required := inbox.Status.Retention.Required; required != nil {
+				must.Equal(t, *checked.Status.Retention.Required, *required)
 			}
 		})
 	}

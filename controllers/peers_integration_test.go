@@ -7,19 +7,21 @@ import (
 	"testing"
 	"time"
 
-	eventsv1 "k8s.io/api/events/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 	"github.com/messaginginbox/operator/internal/pruner"
+	"github.com/messaginginbox/operator/test/support/backdate"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
-// fixedPeriod begins the spec of a resource with an explicit period.
-const fixedPeriod = "retention: {period: 168h}\n  "
+// shortenWindow turns longWindow into the spec of a resource with a period of 48h.
+func shortenWindow(spec *v1alpha1.MessagingInboxSpec) {
+	spec.Retention.Period = periodOf(48 * time.Hour)
+	spec.Transports[0].Redelivery = nil
+}
 
 // addPeer creates another resource for the same table, reconciled by the same manager.
 func (s *harness) addPeer(t *testing.T, namespace, name string, edit func(*v1alpha1.MessagingInboxSpec)) *harness {
@@ -37,81 +39,62 @@ func (s *harness) addPeer(t *testing.T, namespace, name string, edit func(*v1alp
 	return second
 }
 
-// Both retentions cover the window. The resource with the shorter one deletes the records.
-func TestSharedTable_PeerRunsAreNotEarlyPurges(t *testing.T) {
+// The two resources are in different namespaces, and neither reveals the other.
+func TestSharedTable_HonorsOtherKeep(t *testing.T) {
 	t.Parallel()
-	for name, elsewhere := range map[string]bool{"same namespace": false, "different namespaces": true} {
-		t.Run(name, func(t *testing.T) {
-			long := newHarness(t, "retention: {period: 720h}\n  pruning: {schedule: '0 0 29 2 *'}")
-			long.step(t)
-			target, namespace := long.target(t), long.inbox.Namespace
-			if elsewhere {
-				namespace = newNamespace(t)
-			}
-			pgtest.ExecuteAt(t, target, hourlyRecords)
-			short := long.addPeer(t, namespace, "short", func(spec *v1alpha1.MessagingInboxSpec) {
-				spec.Retention.Period = periodOf(168 * time.Hour)
-				spec.Pruning.Schedule = "@monthly"
-			})
-			long.stepUntil(t, func() bool { return long.inbox.Status.Table.Rows == 331 })
+	long := newHarness(t, longWindow)
+	long.runNow(t)
+	short := long.addPeer(t, newNamespace(t), "short", shortenWindow)
+	pgtest.ExecuteAt(t, long.target(t), hourlyRecords)
 
-			long.now = long.now.AddDate(0, 1, 0)
-			short.step(t)
-			jobs := short.mustHaveJobs(t, 1)
-			pgtest.ExecuteAt(t, target,
-				"DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '168 hours'")
-			long.flushStatistics(t)
-			long.step(t) // while the Job is active
-			cutoff := time.Now().Add(-168 * time.Hour).UTC()
-			short.finishJob(t, &jobs[0], 0, &pruner.Report{Result: pruner.ResultDone, RowsDeleted: 163, Cutoff: &cutoff})
-			long.advance(t, 5*time.Minute) // the report is not recorded yet
-			short.step(t)
-			long.step(t)
+	run := short.mustPruneAfter(t, 330*time.Hour)
+	must.Contain(t, run.Message, "another manifest", "DELETE FROM")
+	must.Equal(t, strings.Contains(describe(short.inbox), long.inbox.Namespace), false, "the status names the other namespace")
+	long.mustPruneAfter(t, 400*time.Hour)
 
-			history := long.history()
-			if history.Last.Deleted != 163 || history.EarlyPurge != nil {
-				t.Errorf("deleted %d, early purge %+v", history.Last.Deleted, history.EarlyPurge)
-			}
-			long.mustBeSafe(t)
-			if text := describe(long.inbox); elsewhere && strings.Contains(text, namespace) {
-				t.Errorf("the status names another namespace:\n%s", text)
-			}
-		})
-	}
+	// The runs of long end.
+	backdate.Leases(t, long.target(t), 329*time.Hour)
+	short.mustPruneAfter(t, 330*time.Hour)
+	backdate.Leases(t, long.target(t), 2*time.Hour)
+	short.mustPruneAfter(t, 48*time.Hour)
+	must.Equal(t, len(short.leaseIDs(t)), 1, "lease rows")
 }
 
-func TestSharedTable_AllowsDisjointTransports(t *testing.T) {
+// Both periods cover the window.
+func TestSharedTable_ShorterPeriodIsForeignPurge(t *testing.T) {
 	t.Parallel()
-	orders := newHarness(t,
-		"retention: {period: 720h, applicationPeriod: 720h}\n"+
-			"  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]\n  pruning: {schedule: '* * * * *'}")
-	orders.now = orders.inbox.CreationTimestamp.Time // no tick is due yet
-	orders.step(t)
+	long := newReconciled(t, "retention: {period: 720h, applicationPeriod: 720h}\n  pruning: {schedule: '@yearly'}")
+	pgtest.ExecuteAt(t, long.target(t), hourlyRecords)
+	long.stepUntil(t, func() bool { return long.inbox.Status.Table.Rows == 331 })
+	short := long.addPeer(t, long.inbox.Namespace, "short", func(*v1alpha1.MessagingInboxSpec) {})
+
+	for _, period := range []time.Duration{168 * time.Hour, 167 * time.Hour} { // The second deletion stands for the next hour's.
+		change(t, short.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Retention.Period = periodOf(period) })
+		short.mustPruneAfter(t, period)
+		long.step(t)
+	}
+	must.Equal(t, long.mustWarn(t, v1alpha1.ReasonForeignPurge, "should last 720h").Critical, false, "critical")
+	short.mustBeSafe(t)
+}
+
+func TestSharedTable_ReportsOtherTransportsAsUndeclared(t *testing.T) {
+	t.Parallel()
+	orders := newHarness(t, "retention: {period: 168h}")
+	orders.runNow(t)
 	mail := orders.addPeer(t, orders.inbox.Namespace, "mail", func(spec *v1alpha1.MessagingInboxSpec) {
 		spec.Retention.Period = periodOf(48 * time.Hour)
-		spec.Transports = []v1alpha1.Transport{{Name: "mail", Type: v1alpha1.TransportAMQP}}
+		spec.Transports[0].Name = "mail"
 	})
-	pgtest.ExecuteAt(t, orders.target(t),
-		`INSERT INTO messenger_inbox SELECT CASE n % 2 WHEN 0 THEN 'orders' ELSE 'mail' END, n::text, `+
-			`now() AT TIME ZONE 'utc' - n * interval '1 hour' FROM generate_series(0, 400) n`)
-	orders.stepUntil(t, func() bool { return orders.inbox.Status.Table.Rows == 401 })
+	pgtest.ExecuteAt(t, orders.target(t), `INSERT INTO messenger_inbox
+		SELECT name, age, now() - age::interval FROM unnest('{orders,mail}'::text[]) name, unnest('{1h,100h}'::text[]) age`)
+	orders.advance(t, time.Minute)
+	must.Equal(t, mail.mustPruneAfter(t, 48*time.Hour).RowsDeleted, 1, "records of mail that were deleted")
 
-	mail.now = orders.now.Add(2 * time.Minute)
-	orders.now = mail.now
+	orders.advance(t, time.Minute)
 	mail.step(t)
-	jobs := mail.mustHaveJobs(t, 1)
-	pgtest.ExecuteAt(t, orders.target(t),
-		"DELETE FROM messenger_inbox WHERE consumer = 'mail' AND handled_at < now() AT TIME ZONE 'utc' - interval '48 hours'")
-	mail.finishJob(t, &jobs[0], 0, &pruner.Report{Result: pruner.ResultDone, RowsDeleted: 176})
-	mail.step(t)
-	orders.step(t)
 	orders.mustBeSafe(t)
-
-	change(t, mail.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
-		spec.Transports = append(spec.Transports, v1alpha1.Transport{Name: "orders", Type: v1alpha1.TransportAMQP})
-	})
-	mail.step(t)
-	mail.mustPruneAfter(t, 330*time.Hour)
+	orders.mustHaveCoverage(t, metav1.ConditionFalse, v1alpha1.ReasonUncoveredRecords, `"mail"`)
+	mail.mustHaveCoverage(t, metav1.ConditionFalse, v1alpha1.ReasonUncoveredRecords, `"orders"`)
 }
 
 // Runs for mail never delete records of orders, so their cutoff cannot explain the loss.
@@ -141,52 +124,4 @@ func TestSharedTable_DetectsLossDespitePeerPruning(t *testing.T) {
 		"DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '50 hours'")
 	orders.advance(t, 5*time.Minute)
 	orders.mustHaveLost(t, lossdetect.CauseDeleted)
-}
-
-// awaitEvent waits for an event with the given reason on the resource and returns its note.
-func awaitEvent(t *testing.T, inbox *v1alpha1.MessagingInbox, reason string) string {
-	t.Helper()
-	for deadline := time.Now().Add(waitTimeout); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
-		var list eventsv1.EventList
-		must.Succeed(t, kube.List(t.Context(), &list, client.InNamespace(inbox.Namespace)))
-		for i := range list.Items {
-			if event := &list.Items[i]; event.Regarding.UID == inbox.UID && event.Regarding.Kind == "MessagingInbox" &&
-				event.Reason == reason {
-				return event.Note
-			}
-		}
-	}
-	t.Fatalf("no event %s about %s", reason, client.ObjectKeyFromObject(inbox))
-	return ""
-}
-
-// Neither resource reveals the other's name or namespace.
-func TestSharedTable_ConflictHidesOtherNamespace(t *testing.T) {
-	t.Parallel()
-	shortNamespace, longNamespace := newNamespace(t), newNamespace(t)
-	startManager(t, shortNamespace, longNamespace)
-	target := pgtest.Shared(t).NewDatabase(t)
-	putSecret(t, shortNamespace, "url", target)
-	putSecret(t, longNamespace, "url", target)
-	long := newInbox(t, longNamespace, "transports: [{name: orders, type: custom}]") // unbounded
-	long.Name = "payroll"
-	apply(t, long)
-	await(t, long, v1alpha1.ConditionSchemaReady, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
-	short := newInbox(t, shortNamespace, "retention: {period: 48h}")
-	short.Name = "webshop"
-	apply(t, short)
-	refused := await(t, short, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse,
-		v1alpha1.ReasonLeaseUnbounded, "of another MessagingInbox", "unbounded")
-
-	event := awaitEvent(t, short, v1alpha1.ReasonLeaseUnbounded)
-	for _, secret := range []string{longNamespace, "payroll"} {
-		if strings.Contains(event+describe(refused), secret) {
-			t.Errorf("the event or status reveals the other team: %s\n%s", event, describe(refused))
-		}
-	}
-	for _, secret := range []string{shortNamespace, "webshop"} {
-		if strings.Contains(describe(get(t, long)), secret) {
-			t.Errorf("the status reveals the other team: %s", describe(get(t, long)))
-		}
-	}
 }

@@ -43,7 +43,7 @@ func TestPruning_CreatesAndReportsOneJobPerTick(t *testing.T) {
 	config := configOf(t, &job)
 	must.Equal(t, config.Table.Table, "messenger_inbox")
 	must.Equal(t, config.Prune.Retention.Duration, 162*time.Hour)
-	must.Equal(t, config.Prune.Required.Duration, *s.state().Required)
+	must.Equal(t, config.Prune.Required.Duration, s.requiredRetention())
 	must.Equal(t, config.Prune.MaxDuration.Duration, 2*time.Minute)
 	must.Equal(t, config.Prune.MaxReplicaLag.Duration, 30*time.Second)
 	if strings.Contains(strings.Join(arguments, " "), "postgresql://") {
@@ -112,32 +112,6 @@ func TestPruning_StopsWhenSuspendedOrUnsafe(t *testing.T) {
 			s.mustHaveJobs(t, 0)
 		})
 	}
-}
-
-func TestPruning_KeepsOtherResourcesRecords(t *testing.T) {
-	t.Parallel()
-	short := newHarness(t, fixedPeriod+"pruning: {schedule: '* * * * *'}")
-	short.now = short.inbox.CreationTimestamp.Time // no tick is due yet
-	short.step(t)
-	short.addPeer(t, short.inbox.Namespace, "reports", extendWindow)
-
-	short.advance(t, 2*time.Minute)
-	must.Equal(t, configOf(t, &short.mustHaveJobs(t, 1)[0]).Prune.Retention.Duration, 330*time.Hour)
-}
-
-func TestPruning_RestartsRunForLongerLease(t *testing.T) {
-	t.Parallel()
-	s := newHarness(t, "pruning: {schedule: '* * * * *'}")
-	s.step(t)
-	first := s.mustHaveJobs(t, 1)[0].UID
-	s.addPeer(t, s.inbox.Namespace, "reports", extendWindow)
-
-	s.advance(t, 2*time.Minute)
-	s.advance(t, 2*time.Minute)
-	job := activeJob(t, s.jobs(t))
-	must.Equal(t, job.UID != first, true, "the first Job was replaced")
-	must.Equal(t, configOf(t, job).Prune.Retention.Duration, 330*time.Hour)
-	s.mustBe(t, v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
 }
 
 func TestPruning_KeepsThreeFinishedJobs(t *testing.T) {

@@ -57,7 +57,7 @@ func seedTable(t *testing.T, databaseURL string) {
 func (s *harness) runNow(t *testing.T) *v1alpha1.PruningRun {
 	t.Helper()
 	s.step(t)
-	if !s.state().PruneJobs.Active() {
+	if !s.hasActiveJob(t) {
 		s.request(t, v1alpha1.RequestPrune)
 	}
 	return s.runJob(t)
@@ -232,13 +232,13 @@ func TestQueue_HealthyResourceLogsInAtMost18TimesAnHour(t *testing.T) {
 	putSecret(t, s.inbox.Namespace, "url", countConnections(t, s.target(t), &logins))
 	putSecretValues(t, s.inbox.Namespace, "redis", map[string]string{"url": countConnections(t, server.URL()+"/parked", &logins)})
 	s.mustScan(t)
-	s.now = s.now.Add(30 * time.Minute) // The hold is over, and the hour has one tick.
+	s.now = s.now.Add(30 * time.Minute) // The hour has one tick.
 
 	logins.Store(0)
 	runs := 0
 	for end := s.now.Add(time.Hour); s.now.Before(end); {
 		wait := s.step(t).RequeueAfter
-		if s.state().PruneJobs.Active() {
+		if s.hasActiveJob(t) {
 			runs++
 			job := activeJob(t, s.jobs(t))
 			s.advance(t, wait) // the check of its pod

@@ -188,8 +188,8 @@ func (r *Reconciler) forget(name types.NamespacedName) {
 	r.Metrics.Forget(name.Namespace, name.Name)
 }
 
-// nextReconcile requeues at the earliest of the next tick, recheck, server retry, pod start check and end
-// of a hold. Resources with an unreachable server retry often, so they get the lowest priority.
+// nextReconcile requeues at the earliest of the next tick, recheck, server retry and pod start check.
+// Resources with an unreachable server retry often, so they get the lowest priority.
 func (r *Reconciler) nextReconcile(s *scope, status *v1alpha1.MessagingInboxStatus) ctrl.Result {
 	wait := r.Recheck
 	priority := priorityDue

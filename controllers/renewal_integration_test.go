@@ -11,6 +11,7 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/internal/run/runner"
+	"github.com/messaginginbox/operator/test/support/backdate"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
@@ -62,14 +63,14 @@ func TestRenewal_ProtectsOrdinaryApplication(t *testing.T) {
 	must.Equal(t, run.Scan.RecordsRenewed, 1)
 	must.Equal(t, run.RowsDeleted, 0)
 	s.mustBe(t, v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
-	s.mustBe(t, v1alpha1.ConditionRecordsRenewed, metav1.ConditionTrue, v1alpha1.ReasonSucceeded,
-		"public.messenger_messages", "on hold until")
+	s.mustBe(t, v1alpha1.ConditionRecordsRenewed, metav1.ConditionTrue, v1alpha1.ReasonSucceeded, "public.messenger_messages")
+	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionTrue, v1alpha1.ReasonSucceeded, "on hold until")
 
-	time.Sleep(time.Until(s.inbox.Status.Renewal.HoldUntil.Time)) // the hold runs on the database's clock
+	backdate.Leases(t, s.target(t), time.Until(run.HoldUntil.Time))
 	s.advance(t, time.Hour)
 	must.Equal(t, s.runJob(t).RowsDeleted, 999)
 	s.mustBe(t, v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
-	must.Equal(t, s.inbox.Status.Renewal.HoldUntil, nil)
+	must.Equal(t, s.inbox.Status.Pruning.LastRun.HoldUntil, nil)
 
 	s.now = s.inbox.Status.Renewal.Deadline.Add(time.Minute)
 	s.step(t)
@@ -92,7 +93,7 @@ func TestRenewal_ContinuesWhileDeletionIsStopped(t *testing.T) {
 }
 
 // Symfony creates the table with the first message, which may be after the rollout.
-func TestRenewal_MissingQueueTableHoldsDeletionButNotReady(t *testing.T) {
+func TestRenewal_MissingQueueTableStopsDeletionButNotReady(t *testing.T) {
 	t.Parallel()
 	s := newApplication(t, "")
 	pgtest.ExecuteAt(t, s.target(t), "DROP TABLE messenger_messages")
@@ -136,7 +137,7 @@ func TestRenewal_ContinuesWhileTableOrRoleForbidsDeletion(t *testing.T) {
 			must.Equal(t, run.Scan.RecordsRenewed, 1)
 			s.mustBe(t, v1alpha1.ConditionRecordsRenewed, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
 			mustMention(t, s.inbox, v1alpha1.ConditionPruningHealthy, test.cause)
-			must.Equal(t, s.inbox.Status.Retention.Lease != "", true, "the lease is published")
+			must.Equal(t, len(s.leaseIDs(t)), 1, "lease rows")
 
 			s.advance(t, time.Hour)
 			must.Equal(t, configOf(t, activeJob(t, s.jobs(t))).Prune.RenewOnly, true, "the next run")
@@ -144,7 +145,7 @@ func TestRenewal_ContinuesWhileTableOrRoleForbidsDeletion(t *testing.T) {
 	}
 }
 
-// Workers still deduplicate, so an extra column must not hold up their rollout.
+// Workers still deduplicate, so an extra column must not delay their rollout.
 func TestRenewal_ContinuesWithExtraColumn(t *testing.T) {
 	t.Parallel()
 	s := newApplication(t, "")

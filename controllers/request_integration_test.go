@@ -7,7 +7,6 @@ import (
 	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
@@ -20,15 +19,6 @@ import (
 
 // noTickSpec has a yearly schedule, so that no run becomes due during a test.
 const noTickSpec = "pruning: {schedule: '0 0 1 1 *'}"
-
-// extendWindow extends the resource's redelivery window.
-func extendWindow(spec *v1alpha1.MessagingInboxSpec) {
-	spec.Retention.Period = periodOf(500 * time.Hour)
-	spec.Retention.ApplicationPeriod = v1alpha1.ApplicationNeverDeletes
-	spec.Transports[0].Redelivery = &v1alpha1.TransportRedelivery{
-		Window: &v1alpha1.Duration{Duration: metav1.Duration{Duration: 300 * time.Hour}},
-	}
-}
 
 // annotateRequest requests a run as the CLI does.
 func annotateRequest(t *testing.T, inbox *v1alpha1.MessagingInbox, kind string) {
@@ -111,19 +101,6 @@ func TestRequest_DryRunCountsWhilePruningIsSuspended(t *testing.T) {
 	s.request(t, v1alpha1.RequestDryRun)
 	must.Equal(t, s.runJob(t).Job, renewal.Job, "the last run")
 	s.mustHaveOutcome(t, "Done", "Would delete 999 records")
-}
-
-func TestRequest_KeepsOtherResourcesRecords(t *testing.T) {
-	t.Parallel()
-	s := newReconciled(t, fixedPeriod+noTickSpec)
-	s.request(t, v1alpha1.RequestPrune)
-	s.addPeer(t, s.inbox.Namespace, "reports", func(spec *v1alpha1.MessagingInboxSpec) {
-		spec.DiscardsFailedMessages = false // The window is unbounded.
-	})
-	s.step(t)
-	s.mustHaveOutcome(t, "Stopped")
-	s.mustRefuse(t, v1alpha1.ReasonLeaseUnbounded)
-	s.mustHaveJobs(t, 0)
 }
 
 func TestRequest_FailsOnIncompleteScan(t *testing.T) {

@@ -82,7 +82,6 @@ func TestRuns_RepeatsStoppedRun(t *testing.T) {
 	if run := s.inbox.Status.Pruning.LastRun; run.Result != v1alpha1.RunStopped || !run.Uncounted || run.Job != job.Name {
 		t.Errorf("lastRun = %+v", run)
 	}
-	must.Equal(t, s.state().PrunedBefore, nil, "no pod has started")
 	must.Equal(t, containsText(drain(s.events), "RunStopped"), true, "event")
 
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Pruning.Suspend = false })
@@ -95,8 +94,7 @@ func TestRuns_RecordsJobDeletedDuringDowntime(t *testing.T) {
 	t.Parallel()
 	s, job := newWithFirstJob(t, "pruning: {schedule: '@hourly'}")
 	must.Succeed(t, jobs.Tracker{Client: kube}.Delete(t.Context(), job))
-	s.addRecord(t)
-	change(t, s.inbox, extendWindow)
+	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Retention.Period = periodOf(400 * time.Hour) })
 	s.restart(t)
 	s.step(t)
 	run := s.inbox.Status.Pruning.LastRun
@@ -104,7 +102,6 @@ func TestRuns_RecordsJobDeletedDuringDowntime(t *testing.T) {
 		run.Cutoff.Sub(s.now.Add(-162*time.Hour)).Abs() > 2*time.Second {
 		t.Errorf("lastRun = %+v", run)
 	}
-	s.mustWarn(t, v1alpha1.ReasonWindowGrew)
 }
 
 // A policy that deletes finished Jobs immediately must not cause an endless series of runs.
@@ -127,9 +124,6 @@ func TestRuns_KilledRunHasCutoff(t *testing.T) {
 	s.finishJob(t, &s.jobs(t)[0], 137, nil)
 	s.step(t)
 	run := s.inbox.Status.Pruning.LastRun
-	if before := s.state().PrunedBefore; before == nil || !before.Equal(run.Cutoff) {
-		t.Errorf("prunedBefore = %v, want the cutoff of the killed run, %v", before, run.Cutoff)
-	}
 	if run.Result != v1alpha1.RunFailed || !run.Uncounted || run.Cutoff == nil ||
 		time.Since(run.Cutoff.Time.Add(162*time.Hour)).Abs() > time.Minute {
 		t.Errorf("lastRun = %+v", run)

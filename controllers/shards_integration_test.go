@@ -23,12 +23,12 @@ func TestShards_IgnoreOtherResources(t *testing.T) {
 	must.Equal(t, len(s.inbox.Status.Conditions), 0, "conditions")
 }
 
-func TestShards_ProtectSharedTable(t *testing.T) {
+func TestShards_MoveResourceByLabel(t *testing.T) {
 	t.Parallel()
 	namespace := newNamespace(t)
 	putSecret(t, namespace, "url", pgtest.Shared(t).NewDatabase(t))
-	start := func(shard, spec string) (*v1alpha1.MessagingInbox, func()) {
-		inbox := newInbox(t, namespace, spec)
+	start := func(shard string) (*v1alpha1.MessagingInbox, func()) {
+		inbox := newInbox(t, namespace, "")
 		inbox.Name, inbox.Labels = shard, map[string]string{"shard": shard}
 		apply(t, inbox)
 		selector := labels.SelectorFromSet(inbox.Labels)
@@ -36,21 +36,16 @@ func TestShards_ProtectSharedTable(t *testing.T) {
 			func(options *ctrl.Options) { options.Cache = CacheOptions(selector, namespace) },
 			func(r *Reconciler) { r.Selector = selector }, namespace)
 	}
-	long, stop := start("a", "retention: {period: 400h, applicationPeriod: 400h}\n"+
-		"  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]")
-	awaitReady(t, long)
+	moved, stop := start("a")
+	awaitReady(t, moved)
 	stop()
 
-	// Shard b does not see the resource of shard a, only its retention lease.
-	short, _ := start("b", "retention: {period: 48h}")
-	awaitReady(t, short)
-	short = get(t, short)
-	must.Equal(t, short.Status.Retention.PruneAfter.String(), "330h")
-	must.Equal(t, len(short.Status.Retention.OtherLeases), 1, "leases of other shards")
+	other, _ := start("b")
+	awaitReady(t, other)
 
 	// Changing the label is enough to move a resource.
-	change(t, long, func(spec *v1alpha1.MessagingInboxSpec) { spec.Pruning.Suspend = true })
+	change(t, moved, func(spec *v1alpha1.MessagingInboxSpec) { spec.Pruning.Suspend = true })
 	relabel := client.RawPatch(types.MergePatchType, []byte(`{"metadata": {"labels": {"shard": "b"}}}`))
-	must.Succeed(t, kube.Patch(t.Context(), long, relabel))
-	awaitReady(t, long)
+	must.Succeed(t, kube.Patch(t.Context(), moved, relabel))
+	awaitReady(t, moved)
 }

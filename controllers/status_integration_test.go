@@ -118,8 +118,11 @@ func scrape(t *testing.T, collector *metrics.Collector) map[string]float64 {
 	return values
 }
 
-// state returns the saved state.
-func (s *harness) state() policy.State { return policy.Load(s.inbox).State }
+// requiredRetention returns status.retention.required before rounding.
+func (s *harness) requiredRetention() time.Duration {
+	required, _ := policy.Requirement(&s.inbox.Spec).WithMargin(s.inbox.Spec.Retention.GetMarginPercent())
+	return required
+}
 
 // history returns the table history in the manager's memory.
 func (s *harness) history() *lossdetect.History {
@@ -150,10 +153,7 @@ func TestStatus_OfHealthyResourceIsShortAndCurrent(t *testing.T) {
 	block := regexp.MustCompile("(?s)```yaml\n(apiVersion: messaginginbox.*?)```").FindSubmatch(page)[1]
 	example := must.Get(manifest.Parse("prepare.md", block)).Or(t)[0]
 	s := newHarness(t, "")
-	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
-		*spec = example.Spec
-		spec.Redelivery.MaxHandlerTime.Duration.Duration = time.Second // shortens the hold
-	})
+	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { *spec = example.Spec })
 	pgtest.ExecuteAt(t, s.target(t), symfony.InboxTable+";"+symfony.InboxIndex+";"+symfony.MessagesTable+`;
 		INSERT INTO messenger_inbox SELECT 'async', n::text, now() - n * interval '1 hour' FROM generate_series(1, 100) n;
 		INSERT INTO messenger_messages (headers, body, queue_name, created_at)
@@ -161,11 +161,6 @@ func TestStatus_OfHealthyResourceIsShortAndCurrent(t *testing.T) {
 	s.now = time.Now()
 	s.step(t)
 	s.runJob(t)
-	must.Contain(t, s.inbox.Status.Pruning.LastRun.Message, "on hold")
-
-	s.now = s.inbox.Status.Renewal.HoldUntil.Add(-time.Second)
-	must.Equal(t, s.step(t).RequeueAfter, time.Second, "the next reconcile is at the end of the hold")
-	s.advance(t, time.Second)
 
 	text := s.kubectl(t, "describe", "inbox")
 	lines := strings.Count(text, "\n")

@@ -20,14 +20,14 @@ type installation struct {
 	active *writer
 	// paused are suspended writers that were left in place.
 	paused []*writer
-	// lastRuns holds the time of the last run under each kind and name, even of uninstalled writers.
-	lastRuns map[string]time.Time
 	// directory holds the writers' manifests, and auditManifest is a correct one that no writer uses.
 	directory, auditManifest string
 
 	// server holds the application's failure queue, and otherServer that of a neighbor. Both are nil if
 	// the failure queue is a table.
 	server, otherServer *redisServer
+	// lostRecords is true once a person has deleted needed records.
+	lostRecords bool
 	// failures says whether messages fail each day.
 	failures bool
 	// waiting are the messages in the failure queues, and failedIDs the ids of all that ever failed.
@@ -59,7 +59,7 @@ func newInstallation(t *testing.T, start setup) *installation {
 	t.Helper()
 	site := &installation{
 		timeline: newUnmanagedTimeline(t, allDefaults), start: start,
-		lastRuns: map[string]time.Time{}, failures: true, directory: t.TempDir(),
+		failures: true, directory: t.TempDir(),
 	}
 	site.symfonyRetention = start.retention().symfony
 	must.Succeed(t, kube.Delete(t.Context(), site.inbox)) // Each writer brings its own resource.
@@ -90,7 +90,7 @@ func (s *installation) passDays(days int) {
 			s.failAfterCommit(s.server, retryAfter)
 			s.fail(s.server, retryAfter)
 		}
-		s.invitesNoSecondHandling()
+		s.recognizesHandledMessages()
 		s.work(time.Hour)
 		for _, w := range s.writers() {
 			s.run(w)
@@ -141,6 +141,13 @@ var (
 	unboundedTrial = action{"try inbox prune without failureTransport", func(s *installation) {
 		s.run(s.install(byCron, "trial", settings{noFailureTransport: true}))
 	}}
+	// Symfony pauses its garbage collection, so that the trial's keep leaves records long after their expiry.
+	longTrial = action{"try inbox prune with a long window", func(s *installation) {
+		s.symfonyRetention = 365 * day
+		s.run(s.install(byCron, "trial", settings{longWindow: true}))
+		s.passDays(8)
+		s.symfonyRetention = s.start.retention().symfony
+	}}
 	rename = action{"rename", func(s *installation) {
 		s.uninstall(s.active)
 		s.active = s.install(s.active.kind, s.unusedName(), settings{})
@@ -151,7 +158,6 @@ var (
 	}}
 	suspendAndReplace = action{"suspend, and install under another name", func(s *installation) {
 		s.configure(s.active, settings{suspend: true})
-		s.active.suspendedUnused = s.lastRuns[s.active.key()].IsZero()
 		s.paused = append(s.paused, s.active)
 		s.active = s.install(s.active.kind, s.unusedName(), settings{})
 	}}
@@ -203,8 +209,7 @@ var (
 		}
 	}}
 	enableInbox = action{"enable Symfony's inbox", func(s *installation) { s.inboxOff = false }}
-	// The runs before and after the dump let the leases show the restore. Without them, the loss is a
-	// documented blind spot: a DELETE leaves no trace in the table.
+	// The run after the dump changes the lease row, so the restore adds a second one.
 	dumpAndRestore = action{"dump, delete the records a day later, and restore", func(s *installation) {
 		s.passDays(1)
 		s.sql("CREATE TEMPORARY TABLE dump AS TABLE messenger_inbox")
@@ -212,10 +217,11 @@ var (
 		s.destroy("DELETE FROM messenger_inbox WHERE consumer = 'orders'",
 			"INSERT INTO messenger_inbox TABLE dump ON CONFLICT DO NOTHING", // as in the runbook
 			"DROP TABLE dump")
-		s.invitesNoSecondHandling()
+		s.lostRecords = true
+		s.recognizesHandledMessages()
 	}}
-	// The neighbor's manifest equals ours, but its Secret names the other server. Its message is retried
-	// before Symfony's garbage collection is due, so only our runs could delete the record.
+	// The neighbor's manifest equals ours, but its Secret names the other server. Our runs do not scan
+	// that server, so they protect its message only within our period.
 	neighborStops = action{"a neighbor stops before its first message fails", func(s *installation) {
 		must.Succeed(s.t, s.otherServer.client.Del(s.t.Context(), failedStream).Err())
 		neighbor := s.install(s.active.kind, "neighbor", settings{})
@@ -223,8 +229,16 @@ var (
 		s.run(neighbor)
 		s.uninstall(neighbor)
 		s.passDays(1)
-		s.failAfterCommit(s.otherServer, retryAfter)
-		s.passDays(6)
+		s.failAfterCommit(s.otherServer, 2*day)
+		s.passDays(4)
+	}}
+	// Only Redis allows trips of a day. Every second run is a mark, so two messages start a day apart.
+	twoTrips = action{"messages make two trips in a row", func(s *installation) {
+		for range 2 {
+			s.passDays(1)
+			s.startTwoTrips()
+		}
+		s.passDays(4)
 	}}
 )
 

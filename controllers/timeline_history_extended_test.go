@@ -61,6 +61,9 @@ func TestHistory_ScriptedLeavesNoTrace(t *testing.T) {
 		"a dump is restored after a trial": {
 			setup: setup{first: byCron}, actions: []action{waitDays(1), trial, dumpAndRestore},
 		},
+		"cron follows a trial with a long window":       {setup: setup{first: byCron}, actions: []action{longTrial}},
+		"a resource follows a trial with a long window": {setup: setup{first: byOperator}, actions: []action{longTrial}},
+		"messages make two trips":                       {setup: setup{first: byCron, redis: true}, actions: []action{twoTrips}},
 		"a neighbor on another Redis server stops": {
 			setup: setup{first: byCron, redis: true}, actions: []action{waitDays(3), neighborStops},
 		},
@@ -103,7 +106,7 @@ func randomHistory(seed uint64) history {
 		deleteAndReinstall, deletePaused, dumpAndRestore, addTransport, removeTransport, deleteRemovedRecords,
 	}
 	if h.redis {
-		choices = append(choices, neighborStops, neighborStops)
+		choices = append(choices, neighborStops, twoTrips)
 	}
 	count := 2 + random.IntN(4)
 	enableAfter := random.IntN(count)

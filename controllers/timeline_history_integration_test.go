@@ -36,7 +36,7 @@ func (h history) String() string {
 	return strings.Join(steps, "; ")
 }
 
-// verify plays the history and checks the invariants. The first three are checked every day.
+// verify plays the history and checks the invariants. The first four are checked every day.
 func (h history) verify(t *testing.T) {
 	t.Helper()
 	t.Log("History:", h)

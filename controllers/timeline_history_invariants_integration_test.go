@@ -5,8 +5,6 @@ package controllers
 import (
 	"encoding/json"
 	"fmt"
-	"regexp"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -15,8 +13,6 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/inbox/audit"
 	"github.com/messaginginbox/operator/internal/policy"
-	"github.com/messaginginbox/operator/internal/redelivery"
-	"github.com/messaginginbox/operator/internal/run/runner"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
@@ -27,14 +23,15 @@ func (s *installation) keepsNeededRecords(w *writer) {
 	s.mustHaveRequiredRecords(fmt.Sprintf("the run of %s (%s)", w.name, w.kind))
 }
 
-// invitesNoSecondHandling is the second invariant: the audit never says not-handled of a handled message.
-func (s *installation) invitesNoSecondHandling() {
+// recognizesHandledMessages is the second invariant: the audit says handled of every handled message, unless
+// the inbox was off or a person deleted the record.
+func (s *installation) recognizesHandledMessages() {
 	s.t.Helper()
 	verdicts := s.verdicts()
 	for _, m := range s.waiting {
 		verdict, isListed := verdicts[m.id]
 		must.Equal(s.t, isListed, m.server == s.server, "the audit lists the message", m.id)
-		if m.handled && verdict == audit.NotHandled {
+		if _, hasRecord := s.required[m.id]; isListed && hasRecord && verdict != audit.Handled {
 			s.fatalf("the audit says %s of the handled message %s", verdict, m.id)
 		}
 	}
@@ -57,50 +54,47 @@ func (s *installation) recordsToRenew(w *writer) []string {
 func (s *installation) renewedRecords(w *writer, ids []string) {
 	s.t.Helper()
 	const selectStale = "SELECT unnest($1::text[]) EXCEPT SELECT message_id FROM messenger_inbox WHERE handled_at >= $2"
-	threshold := redelivery.NewScans(day, false).Threshold
-	if stale := pgtest.Values[string](s.t, s.conn, selectStale, ids, s.now.Add(-threshold)); len(stale) > 0 {
+	if stale := pgtest.Values[string](s.t, s.conn, selectStale, ids, s.now.Add(-renewalThreshold)); len(stale) > 0 {
 		s.fatalf("the run of %s (%s) exited with 0, but did not renew %q", w.name, w.kind, stale)
 	}
 }
 
-// settlingDays is how long a history, or a command that repairs it, may show.
+// reportsLastingHold is the fourth invariant: a run that leaves a record for over a week after its expiry says so.
+func (s *installation) reportsLastingHold(w *writer) {
+	s.t.Helper()
+	const selectOverdue = "SELECT EXISTS (SELECT FROM messenger_inbox WHERE consumer = ANY ($1) AND handled_at < $2)"
+	weekAgo := s.now.Add(-s.start.retention().pruneAfter - 7*day)
+	if !pgtest.Value[bool](s.t, s.conn, selectOverdue, policy.CoveredTransports(&w.spec), weekAgo) {
+		return
+	}
+	reported := w.lastRun.stdout != ""
+	if w.kind == byOperator {
+		reported = w.resource.Status.Pruning.LastRun.LastingHold
+	}
+	if !reported {
+		s.fatalf("the run of %s (%s) is silent about records that expired over a week ago", w.name, w.kind)
+	}
+}
+
+// settlingDays is how long a history may show.
 const settlingDays = 10
 
-// leavesNoTrace is the fourth invariant: after settlingDays, the active writer behaves like a fresh
-// installation, or a message names a command after which it does. The same must then hold for later,
-// unless that is zero.
+// leavesNoTrace is the fifth invariant: after settlingDays, the table has one lease row, and the active writer
+// behaves like a fresh installation. Only a real loss may have to be acknowledged first. The writer must also
+// react to later like a fresh one, unless that is zero.
 func (s *installation) leavesNoTrace(later action) {
 	s.t.Helper()
-	if slices.ContainsFunc(s.paused, s.delaysDeletion) {
-		deletePaused.play(s)
-	}
 	s.passDays(settlingDays)
-	fresh := freshBehaviorOf(s.t, setup{first: s.active.kind, redis: s.server != nil, noPeriod: s.start.noPeriod}, later)
-	if s.behavior() != fresh.settled && s.followAdvice() {
-		for days := 0; days < settlingDays && s.behavior() != fresh.settled; days++ {
-			s.passDays(1)
-		}
+	if rows := pgtest.Values[string](s.t, s.conn, selectLeaseIDs); len(rows) != 1 {
+		s.t.Errorf("after the history, the lease rows are %q, want one", rows)
 	}
+	fresh := freshBehaviorOf(s.t, setup{first: s.active.kind, redis: s.server != nil, noPeriod: s.start.noPeriod}, later)
+	s.acknowledgeLoss()
 	if !s.behavesLike(fresh.settled, "after the history") || later.play == nil {
 		return
 	}
-	if len(s.paused) > 0 { // While a lease is being written, it rightly explains deletions.
-		deletePaused.play(s)
-		s.passDays(2)
-	}
 	later.play(s)
-	if s.behavior() != fresh.later {
-		// A lease that never scanned is ignored only while we declare the same transports and queues.
-		s.followAdvice()
-	}
 	s.behavesLike(fresh.later, fmt.Sprintf("after %q", later.name))
-}
-
-// delaysDeletion reports whether a paused writer delays deletion until it is deleted, as documented. Nothing
-// supersedes a lease with a Redis queue, or a lease that has never scanned and has other transports than ours.
-func (s *installation) delaysDeletion(paused *writer) bool {
-	sameTransports := slices.Equal(policy.CoveredTransports(&paused.spec), policy.CoveredTransports(&s.active.spec))
-	return paused.server != nil || paused.suspendedUnused && !sameTransports
 }
 
 // behavior is what a user sees of the active writer after its run.
@@ -113,8 +107,8 @@ type behavior struct {
 	CheckExitCode int
 	// CheckWarnings and ResourceWarnings are lists of reasons.
 	CheckWarnings, ResourceWarnings string
-	// NotHandled is the number of waiting messages with that verdict.
-	NotHandled int
+	// NoRecord is the number of waiting messages with that verdict.
+	NoRecord int
 }
 
 func (s *installation) behavior() behavior {
@@ -124,21 +118,32 @@ func (s *installation) behavior() behavior {
 		"SELECT min(handled_at) FROM messenger_inbox WHERE consumer = 'orders' AND message_id <> ALL ($1)", s.failedIDs)
 	exitCode, warnings := s.check(w)
 	seen := behavior{
-		OldestRecord:  s.now.Sub(oldest).String(),
+		OldestRecord:  s.describeAge(s.now.Sub(oldest)),
 		RunExitCode:   w.lastRun.exitCode,
 		RunPrints:     w.lastRun.stdout+w.lastRun.stderr != "",
 		CheckExitCode: exitCode,
 		CheckWarnings: warningReasons(warnings),
 	}
 	for _, verdict := range s.verdicts() {
-		if verdict == audit.NotHandled {
-			seen.NotHandled++
+		if verdict == audit.NoRecord {
+			seen.NoRecord++
 		}
 	}
 	if w.resource != nil {
 		seen.ResourceWarnings = warningReasons(w.resource.Status.Warnings)
 	}
 	return seen
+}
+
+// describeAge formats the age of the oldest record. With Redis, every second daily run is a mark, so the age
+// alternates.
+func (s *installation) describeAge(age time.Duration) string {
+	const threeMarks = 5*day + renewalThreshold
+	reachedPeriod := age >= s.start.retention().pruneAfter-10*time.Minute
+	if s.server != nil && reachedPeriod && age <= threeMarks {
+		return "between the period and three marks"
+	}
+	return age.String()
 }
 
 func (s *installation) behavesLike(fresh behavior, when string) bool {
@@ -191,44 +196,20 @@ func (s *installation) messages() string {
 	return text.String()
 }
 
-// The complete commands that a message can name.
-var (
-	releaseAdvice     = regexp.MustCompile(`inbox (release-lease [0-9a-f]{10} -f \S+\.yaml)`)
-	acknowledgeAdvice = regexp.MustCompile(`kubectl inbox acknowledge -n \S+ (\S+) ([\w-]+)`)
-)
-
-// followAdvice runs the commands that the messages name, and reports whether there were any. A message
-// names only one lease, so it reads the messages again after each command.
-func (s *installation) followAdvice() (followed bool) {
+// acknowledgeLoss acknowledges a loss on the active resource. That warning lasts while failed messages wait.
+func (s *installation) acknowledgeLoss() {
 	s.t.Helper()
-	const maxCommands = 10
-	for range maxCommands {
-		messages := s.messages()
-		if advice := acknowledgeAdvice.FindStringSubmatch(messages); advice != nil {
-			s.t.Log("Following the advice:", advice[0])
-			s.acknowledgeFor(advice[1], advice[2])
-		} else if advice = releaseAdvice.FindStringSubmatch(messages); advice != nil {
-			s.t.Log("Following the advice:", advice[0])
-			result := s.command(s.server, strings.Fields(advice[1])...)
-			must.Equal(s.t, result.exitCode, runner.ExitDone, "the exit code of the advice: "+result.stderr)
-		} else {
-			return followed
-		}
-		followed = true
-		for _, w := range s.writers() {
-			s.run(w)
+	if s.active.kind == byCron {
+		return
+	}
+	s.inbox = s.active.resource
+	for _, warning := range s.inbox.Status.Warnings {
+		if warning.Reason == v1alpha1.ReasonRecordsLost && s.lostRecords {
+			must.Contain(s.t, warning.Message, "kubectl inbox acknowledge")
+			s.acknowledge(s.t, warning.ID)
 		}
 	}
-	s.t.Fatalf("after %d commands, the messages still name one:\n%s", maxCommands, s.messages())
-	return followed
-}
-
-// acknowledgeFor acknowledges an id on the resource with the given name.
-func (s *installation) acknowledgeFor(name, id string) {
-	s.t.Helper()
-	writers := s.writers()
-	s.inbox = writers[slices.IndexFunc(writers, func(w *writer) bool { return w.name == name })].resource
-	s.acknowledge(s.t, id)
+	s.active.resource = s.inbox
 }
 
 // freshBehavior is the behavior of an installation without a history: after settlingDays, and after
@@ -260,8 +241,8 @@ func freshBehaviorOf(t *testing.T, start setup, later action) freshBehavior {
 	site.passDays(settlingDays)
 	fresh := freshBehavior{settled: site.behavior()}
 	// Records are written at full hours, so the oldest one is ten minutes younger than the period.
-	// NotHandled is the control of the second invariant: each day's ordinary failure may be retried.
-	healthy := behavior{OldestRecord: (start.retention().pruneAfter - 10*time.Minute).String(), NotHandled: int(retryAfter / day)}
+	// NoRecord is the control of the second invariant: each day's ordinary failure may be retried.
+	healthy := behavior{OldestRecord: site.describeAge(start.retention().pruneAfter - 10*time.Minute), NoRecord: int(retryAfter / day)}
 	if fresh.settled != healthy {
 		t.Fatalf("a fresh installation shows %+v, want %+v\n%s", fresh.settled, healthy, site.messages())
 	}

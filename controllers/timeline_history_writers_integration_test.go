@@ -39,7 +39,7 @@ func (k writerKind) other() writerKind {
 	return byCron
 }
 
-// writer is a manifest that writes a lease: through inbox prune, or as a resource of the operator.
+// writer is a manifest that runs through inbox prune, or as a resource of the operator.
 type writer struct {
 	kind writerKind
 	name string
@@ -51,14 +51,12 @@ type writer struct {
 	spec v1alpha1.MessagingInboxSpec
 	// resource is nil for cron.
 	resource *v1alpha1.MessagingInbox
-	// suspendedUnused is true if the writer was suspended for good before its first run.
-	suspendedUnused bool
 	// lastRun is the result of the last inbox prune or Job. A Job has no output.
 	lastRun commandResult
 }
 
 // settings are the deviations from the correct manifest.
-type settings struct{ suspend, typo, noFailureTransport, rabbitMQ bool }
+type settings struct{ suspend, typo, noFailureTransport, rabbitMQ, longWindow bool }
 
 // historyRetention is the retention of Symfony, and that of all writers of an installation.
 type historyRetention struct {
@@ -96,6 +94,10 @@ func (w *writer) manifest(namespace string, retention historyRetention, names []
 	maxDowntime := "24h"
 	if c.typo {
 		maxDowntime = "24000h"
+	}
+	if c.longWindow {
+		maxDowntime = "240h"
+		retention.spec = "{applicationPeriod: 365d}"
 	}
 	return fmt.Sprintf(`apiVersion: messaginginbox.dev/v1alpha1
 kind: MessagingInbox
@@ -177,25 +179,17 @@ func (s *installation) run(w *writer) {
 			s.t.Errorf("at %s, the run of %s (%s) failed: %s", s.now.Format(time.DateOnly), w.name, w.kind, w.lastRun.stderr)
 		}
 	}
-	isOrdinaryRun := w.settings == settings{}
-	if _, ranBefore := s.lastRuns[w.key()]; isOrdinaryRun || !ranBefore {
-		s.lastRuns[w.key()] = s.now
+	if w.settings == (settings{}) {
+		s.reportsLastingHold(w)
 	}
 }
 
-// key identifies the writer's lease.
-func (w *writer) key() string { return string(w.kind) + " " + w.name }
-
 // mayFail reports whether the history explains why the writer's last run failed. A run may always be
-// refused, but only a missing stream and the return of a manifest after a long pause are errors.
+// refused, but only a missing stream is an error.
 func (s *installation) mayFail(w *writer) bool {
-	const longPause = 3 * day
-	last, ranBefore := s.lastRuns[w.key()]
-	returned := ranBefore && s.now.Sub(last) > longPause
-	reportsPause := strings.Contains(w.lastRun.stderr, "inbox audit --list")
 	isNeighbor := w.server != s.server
 	reportsStream := strings.Contains(w.lastRun.stderr, "does not exist")
-	return returned && reportsPause || isNeighbor && reportsStream
+	return isNeighbor && reportsStream
 }
 
 // runOperator reports whether a Job ran.
@@ -207,7 +201,7 @@ func (s *installation) runOperator(w *writer) bool {
 		putSecretValues(s.t, s.inbox.Namespace, "redis", map[string]string{"url": w.server.url})
 	}
 	s.step(s.t)
-	if !s.state().PruneJobs.Active() {
+	if !s.hasActiveJob(s.t) {
 		return false
 	}
 	job := activeJob(s.t, s.jobs(s.t))

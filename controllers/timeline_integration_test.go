@@ -51,6 +51,9 @@ var trafficStart = timelineStart.Add(-4 * day).Truncate(time.Hour)
 // defaultWindow is the redelivery window of a transport with default settings.
 const defaultWindow = 47 * time.Hour
 
+// renewalThreshold is the age at which a run with default settings renews a record.
+const renewalThreshold = 12 * time.Hour
+
 // timeline plays a Symfony application and the operator on a simulated clock. After every reconcile
 // and every garbage collection, it checks Ready and that no required record is missing.
 type timeline struct {
@@ -182,6 +185,18 @@ func (l *timeline) enqueue(queue, transport, id string) {
 		headers, body, queue)).Or(l.t)
 }
 
+// tripsEnd is when a message that makes two trips in a row is redelivered, counted from the last daily scan that saw
+// it. Each trip takes 25 hours and spans two scans. Between the trips, the message waits for less than a day.
+const tripsEnd = 4*day + 30*time.Minute
+
+// startTwoTrips inserts the record of a message that the scan of this moment has seen, and that then makes two
+// trips. The record was just too young to be renewed.
+func (l *timeline) startTwoTrips() {
+	l.t.Helper()
+	const age = renewalThreshold - time.Minute
+	l.handle("orders", "traveler "+l.now.Format(time.RFC3339), l.now.Add(-age), age+tripsEnd)
+}
+
 // drainQueues removes the waiting messages, which have the given ids.
 func (l *timeline) drainQueues(ids ...string) {
 	l.t.Helper()
@@ -232,7 +247,7 @@ func (l *timeline) mustKeepUndeclaredRecords(spec *v1alpha1.MessagingInboxSpec, 
 func (l *timeline) operate() {
 	l.t.Helper()
 	l.reconcile()
-	if l.deleted = 0; !l.state().PruneJobs.Active() {
+	if l.deleted = 0; !l.hasActiveJob(l.t) {
 		return
 	}
 	job := activeJob(l.t, l.jobs(l.t))

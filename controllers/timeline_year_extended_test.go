@@ -30,6 +30,14 @@ func (l *timeline) removeMail() {
 	})
 }
 
+// mustReportLastingHold asserts whether the last run reports records that expired over a week ago.
+func (l *timeline) mustReportLastingHold(want bool) {
+	l.t.Helper()
+	if got := l.inbox.Status.Pruning.LastRun.LastingHold; got != want {
+		l.fatalf("lastingHold is %t, want %t", got, want)
+	}
+}
+
 // TestYear_NeedsNoManualStep plays the events of an ordinary year. Nobody acknowledges a warning.
 // Throughout, Ready is True unless an event says otherwise, Symfony collects garbage, and no required
 // record may be deleted. Each event ends without a warning and with a run that deletes records.
@@ -56,7 +64,7 @@ func TestYear_NeedsNoManualStep(t *testing.T) {
 		}},
 		"the default period follows a longer applicationPeriod": {allDefaults, func(l *timeline) {
 			l.symfonyRetention, l.stride = 720*time.Hour, 3*day
-			l.sql("DROP TABLE messenger_messages") // An undeclared table would add a hold.
+			l.sql("DROP TABLE messenger_messages") // An undeclared table would add a wait for marks.
 			l.deploy(strings.Replace(withNewsletter, "period: 402h, applicationPeriod: 402h", "applicationPeriod: 720h", 1))
 			l.handle("newsletter", "january", l.now, 336*time.Hour)
 			must.Equal(l.t, l.pass(24*day), 0, "records pruned before they are 28 days old")
@@ -149,9 +157,9 @@ func TestYear_NeedsNoManualStep(t *testing.T) {
 			l.handle("newsletter", "january", l.now, 336*time.Hour)
 			l.mustPruneWithin(16 * day)
 		}},
-		"that commit is reverted a minute later": {rabbitMQ, func(l *timeline) {
+		"that commit is reverted after one run": {rabbitMQ, func(l *timeline) {
 			l.deploy(withNewsletter)
-			l.pass(time.Minute)
+			l.pass(time.Hour)
 			l.deploy(rabbitMQ)
 			l.mustWarn()
 			l.stride = 4 * day
@@ -170,12 +178,12 @@ func TestYear_NeedsNoManualStep(t *testing.T) {
 			l.enqueue("failed", "orders", "declined")
 			for range 8 {
 				l.pass(12 * time.Hour) // until 23:50
-				runs := l.state().PruneJobs.Created
+				last := l.inbox.Status.Pruning.LastRun.Job
 				l.pass(4 * time.Hour)
-				must.Equal(l.t, l.state().PruneJobs.Created, runs, "runs during the pause")
+				must.Equal(l.t, l.inbox.Status.Pruning.LastRun.Job, last, "the last run after the pause")
 				l.pass(8 * time.Hour)
 			}
-			l.mustPruneWithin(l.stride)
+			l.mustPruneWithin(2 * day)
 		}},
 		"the status becomes unreadable": {rabbitMQWithDoctrine, func(l *timeline) {
 			l.enqueue("failed", "orders", "declined")
@@ -183,21 +191,20 @@ func TestYear_NeedsNoManualStep(t *testing.T) {
 			patch := client.RawPatch(types.MergePatchType, []byte(`{"status": {"workingState": "damaged"}}`))
 			must.Succeed(l.t, kube.Status().Patch(l.t.Context(), l.inbox, patch))
 			l.operate()
-			must.Equal(l.t, l.passStatedEnd(v1alpha1.ReasonStatusUnreadable, 57*time.Hour), 0, "records deleted during the hold")
-			l.mustPruneWithin(l.stride)
+			l.mustWarn()
+			l.mustPruneWithin(2 * day)
 		}},
-		"applicationPeriod is lowered below a window that was in force": {withNewsletter, func(l *timeline) {
-			l.stride = 2 * day
-			l.handle("newsletter", "january", l.now, 336*time.Hour)
-			l.pass(8 * day)
-			l.ready = v1alpha1.ReasonTooShort // so the workers keep their retention
+		"a long window is shortened while a message depends on it": {withNewsletter, func(l *timeline) {
+			l.symfonyRetention, l.stride = 365*day, 2*day
+			l.handle("orders", "january", l.now, 336*time.Hour)
 			l.deploy(rabbitMQ)
-			l.pass(2*day, critical(v1alpha1.ReasonPreviousRetention))
-
-			l.ready = v1alpha1.ReasonSucceeded
-			l.deploy("retention: {period: 72h, applicationPeriod: 402h}")
-			l.passStatedEnd(v1alpha1.ReasonPreviousRetention, 403*time.Hour-2*day)
+			must.Equal(l.t, l.pass(4*day), 0, "records pruned within the earlier retention")
+			l.mustReportLastingHold(false)
+			must.Equal(l.t, l.pass(12*day), 0, "records pruned within the earlier retention")
+			l.mustReportLastingHold(true)
+			must.Contain(l.t, l.inbox.Status.Pruning.LastRun.Message, "402h", "DELETE FROM")
 			l.mustPruneWithin(l.stride)
+			l.mustReportLastingHold(false)
 		}},
 		"a weekly schedule is corrected after five seconds": {rabbitMQWithDoctrine, func(l *timeline) {
 			l.mustPruneWithin(4 * day)
@@ -207,7 +214,7 @@ func TestYear_NeedsNoManualStep(t *testing.T) {
 			l.ready = v1alpha1.ReasonSucceeded
 			l.deploy(rabbitMQWithDoctrine)
 			l.mustWarn()
-			l.mustPruneWithin(l.stride)
+			l.mustPruneWithin(2 * day)
 		}},
 		"a message of an undeclared transport waits": {doctrineOnly, func(l *timeline) {
 			l.traffic["invoices"] = day
@@ -227,6 +234,9 @@ func TestYear_NeedsNoManualStep(t *testing.T) {
 			l.sql("INSERT INTO messenger_messages (headers, body, queue_name) VALUES ('[]', 'encrypted', 'failed')")
 			l.pass(9*day, v1alpha1.ReasonUnreadableMessages)
 			must.Contain(l.t, l.inbox.Status.Warnings[0].Subject, "row 2")
+			l.symfonyRetention = 365 * day
+			l.pass(4*day, v1alpha1.ReasonUnreadableMessages)
+			l.mustReportLastingHold(true)
 			l.drainQueues("declined")
 			l.mustPruneWithin(4 * day)
 		}},

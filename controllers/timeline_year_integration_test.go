@@ -75,3 +75,15 @@ func TestYear_RecoversFromLossAndRestore(t *testing.T) {
 		}},
 	})
 }
+
+// Every second daily run is a mark, so two messages start a day apart. Their records outlive the period.
+func TestYear_KeepsRecordsDuringTwoTrips(t *testing.T) {
+	t.Parallel()
+	l := newTimeline(t, rabbitMQWithDoctrine)
+	for range 2 {
+		l.startTwoTrips()
+		l.pass(day)
+	}
+	l.pass(3 * day)
+	l.mustPruneWithin(2 * day)
+}

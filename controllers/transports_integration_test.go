@@ -20,7 +20,7 @@ func TestCoverage_ReportsUndeclaredTransport(t *testing.T) {
 	s.step(t)
 	s.mustHaveCoverage(t, metav1.ConditionUnknown, v1alpha1.ReasonNoRecords, "No record of orders")
 	s.advance(t, time.Minute)
-	must.Equal(t, policy.NothingRecorded(&s.inbox.Status), true, "with only the lease in the table")
+	must.Equal(t, policy.NothingRecorded(&s.inbox.Status), true, "with an empty table")
 	pgtest.ExecuteAt(t, s.target(t), `INSERT INTO messenger_inbox VALUES ('orders', 'first', now() AT TIME ZONE 'UTC')`)
 	s.advance(t, time.Minute)
 	s.mustHaveCoverage(t, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
@@ -41,14 +41,9 @@ func TestCoverage_ReportsUndeclaredTransport(t *testing.T) {
 	s.advance(t, time.Hour)
 	s.mustHaveCoverage(t, metav1.ConditionFalse, v1alpha1.ReasonUncoveredRecords, `"audit"`)
 
-	s.addPeer(t, s.inbox.Namespace, "mails", func(spec *v1alpha1.MessagingInboxSpec) { spec.Transports[0].Name = "mail" })
-	s.advance(t, time.Minute)
-	if uncovered := s.inbox.Status.Table.UncoveredTransports; len(uncovered) != 1 || uncovered[0].Name != "audit" {
-		t.Errorf("uncovered transports = %+v, want only audit because a peer declares mail", uncovered)
-	}
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Transports[0].Name = "audit" })
 	s.step(t)
-	s.mustHaveCoverage(t, metav1.ConditionFalse, v1alpha1.ReasonUncoveredRecords, `"orders" are never pruned`)
+	s.mustHaveCoverage(t, metav1.ConditionFalse, v1alpha1.ReasonUncoveredRecords, `"mail"`, `"orders"`, "are never pruned")
 }
 
 func TestCoverage_OnlyListsIdleUndeclaredTransport(t *testing.T) {

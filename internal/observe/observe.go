@@ -1,10 +1,10 @@
 // Package observe gathers the facts that package policy evaluates. It only reads. The controller and the
 // CLI call the methods of an Observer in this order:
 //
-//	Connected or ConnectionFailed, InspectTable, ReadLeases, InspectRecords, SampleTransports
+//	Connected or ConnectionFailed, InspectTable, InspectRecords, SampleTransports
 //
 // The last two take a preliminary decision, which tells them what to look for. The controller also
-// calls CheckPruningRole, before it writes a lease.
+// calls CheckPruningRole, after InspectTable.
 package observe
 
 import (

@@ -128,10 +128,8 @@ func (o *Observer) FindLocks(ctx context.Context) {
 		return
 	}
 	o.Locks = display.OneLine(fmt.Sprintf("%s is locked by %s.", o.Contract.QualifiedTable(), holders))
-	for _, failure := range []*errclass.Failure{o.Facts.Records.TransportsFailure} {
-		if failure != nil && failure.Reason == errclass.ReasonLockTimeout {
-			failure.Message = o.Locks + " Wait for that transaction to end."
-		}
+	if failure := o.Facts.Records.TransportsFailure; failure != nil && failure.Reason == errclass.ReasonLockTimeout {
+		failure.Message = o.Locks + " Wait for that transaction to end."
 	}
 }
 
