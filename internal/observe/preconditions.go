@@ -89,12 +89,8 @@ func (o *Observer) CheckPruningRole(ctx context.Context) {
 
 // pruningPrivileges checks the table privileges that a run requires, and that no row is hidden.
 func (o *Observer) pruningPrivileges(ctx context.Context, connection *pgx.Conn) policy.RoleFacts {
-	wanted := []string{"SELECT", "DELETE"}
-	if o.renews(o.Facts.Database.Schema) {
-		wanted = []string{"SELECT", "INSERT", "UPDATE", "DELETE"}
-	}
 	hidden := o.hiddenRecords(ctx, connection)
-	denied := cmp.Or(o.missingPrivileges(ctx, connection, wanted...), hidden)
+	denied := cmp.Or(o.missingPrivileges(ctx, connection, "SELECT", "INSERT", "UPDATE", "DELETE"), hidden)
 	onlyPrivilege := denied != nil && denied.Class != errclass.Transient && hidden == nil
 	return policy.RoleFacts{Denied: denied, MayRenew: onlyPrivilege && o.mayRenew(ctx, connection)}
 }

@@ -50,22 +50,13 @@ func (o *Observer) SetTable(ctx context.Context, table dbschema.Observed) {
 		}
 	}
 	if facts.Met {
-		facts.Failure = o.missingPrivileges(ctx, o.DB, o.mainPrivileges(facts)...)
+		facts.Failure = o.missingPrivileges(ctx, o.DB, o.mainPrivileges()...)
 		facts.DeletionBlocker = o.deletionBlocker()
 	}
 	facts.Renewable = facts.Usable() || o.renewableDespiteFindings(ctx)
 	// A failure is no empty result: it makes the table unusable, which stops deletion.
 	facts.Failure = cmp.Or(facts.Failure, catalogFailure)
 	o.Facts.Database.Schema = facts
-}
-
-// renews reports whether runs will renew records, given the queue tables in the facts.
-func (o *Observer) renews(facts policy.SchemaFacts) bool {
-	queueTables := 0
-	if found := facts.QueueTables; found != nil {
-		queueTables = policy.CountQueueTables(&o.Inbox.Spec, o.Contract.Schema, *found)
-	}
-	return policy.Renews(&o.Inbox.Spec, queueTables)
 }
 
 // renewableDespiteFindings reports whether the records of a table that is not usable can still be renewed.
@@ -160,13 +151,9 @@ func (o *Observer) missingPrivileges(ctx context.Context, q postgres.Querier, wa
 
 // mainPrivileges returns the privileges that the role of spec.database.secretRef needs. That role is
 // normally the workers' own. It may be read-only if another role prunes.
-func (o *Observer) mainPrivileges(facts policy.SchemaFacts) []string {
-	switch spec := &o.Inbox.Spec; {
-	case o.ReadOnly || spec.Database.PruningSecretRef != nil:
+func (o *Observer) mainPrivileges() []string {
+	if o.ReadOnly || o.Inbox.Spec.Database.PruningSecretRef != nil {
 		return []string{"SELECT"}
-	case o.renews(facts):
-		return append(dbschema.WorkerPrivileges(), "UPDATE")
-	default:
-		return dbschema.WorkerPrivileges()
 	}
+	return append(dbschema.WorkerPrivileges(), "UPDATE") // Every run updates the lease row.
 }
