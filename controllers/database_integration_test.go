@@ -69,7 +69,7 @@ func TestDatabase_ReportsMissingDeletePrivilege(t *testing.T) {
 	server := pgtest.Shared(t)
 	good := server.NewDatabase(t)
 	pgtest.ExecuteAt(t, good, doctrineTable)
-	reader := pgtest.NewRole(t, good, "GRANT SELECT, INSERT ON messenger_inbox TO {role}")
+	reader := pgtest.NewRole(t, good, "GRANT SELECT, INSERT, UPDATE ON messenger_inbox TO {role}")
 	inbox := createManaged(t, reader.URL, "")
 
 	awaitParity(t, inbox, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonPermissionDenied,

@@ -14,6 +14,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/run/runner"
 	"github.com/messaginginbox/operator/test/support/backdate"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -74,7 +75,7 @@ func TestLease_RowIsNoRecord(t *testing.T) {
 	s.runNow(t)
 	s.flushStatistics(t)
 	s.advance(t, time.Minute)
-	must.Equal(t, s.inbox.Status.Table.Rows, 0, "rows")
+	must.Equal(t, policy.NothingRecorded(&s.inbox.Status), true, "nothing is recorded")
 	must.Equal(t, s.inbox.Status.Table.OldestRecord, nil, "the oldest record")
 	s.mustHaveCoverage(t, metav1.ConditionUnknown, v1alpha1.ReasonNoRecords)
 }
@@ -87,7 +88,7 @@ func TestLease_RejectedRowFailsRun(t *testing.T) {
 	must.Equal(t, runner.ExitCode(runner.PruneError(report, err)), runner.ExitFailure, "the exit code")
 	s.finishJob(t, job, runner.ExitFailure, &report)
 	s.step(t)
-	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonRunFailed, "known")
+	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonRunFailed, "rejects rows")
 
 	pgtest.ExecuteAt(t, s.target(t), "ALTER TABLE messenger_inbox DROP CONSTRAINT known")
 	s.runNow(t)

@@ -196,7 +196,7 @@ func TestLoss_IgnoresHiddenRecords(t *testing.T) {
 	s := newSteadyState(t, steadySpec)
 	owner := s.target(t)
 	role := pgtest.NewRole(t, owner,
-		"GRANT SELECT, INSERT, DELETE ON messenger_inbox TO {role}; ALTER TABLE messenger_inbox ENABLE ROW LEVEL SECURITY; "+
+		"GRANT SELECT, INSERT, UPDATE, DELETE ON messenger_inbox TO {role}; ALTER TABLE messenger_inbox ENABLE ROW LEVEL SECURITY; "+
 			"CREATE POLICY recent ON messenger_inbox USING (handled_at > now() AT TIME ZONE 'utc' - interval '1 hour')")
 	putSecret(t, s.inbox.Namespace, "url", role.URL)
 	s.step(t)

@@ -124,7 +124,7 @@ func TestTable_IdleCausesNoWrites(t *testing.T) {
 		t.Errorf("the status was written %d times although nothing changed:\n%+v\n%+v", writes.count, table,
 			s.inbox.Status.Table)
 	}
-	must.Equal(t, s.history().Oldest.Nanosecond() != 0, true, "the time keeps its fraction")
+	must.Equal(t, s.history().Oldest.Nanosecond() != 0, true, "the restored time keeps its fraction")
 }
 
 func TestMetrics_FollowResourceLifecycle(t *testing.T) {
@@ -158,7 +158,7 @@ func TestMetrics_DistinguishDeniedFromBrokenTable(t *testing.T) {
 	s := newHarness(t, "schema: {policy: Verify}")
 	target := s.target(t)
 	pgtest.ExecuteAt(t, target, doctrineTable)
-	role := pgtest.NewRole(t, target, "GRANT SELECT, INSERT, DELETE ON messenger_inbox TO {role}")
+	role := pgtest.NewRole(t, target, "GRANT SELECT, INSERT, UPDATE, DELETE ON messenger_inbox TO {role}")
 	putSecret(t, s.inbox.Namespace, "url", role.URL)
 	s.Metrics = &metrics.Collector{}
 	for _, test := range []struct {

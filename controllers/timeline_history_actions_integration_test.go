@@ -28,6 +28,8 @@ type installation struct {
 	server, otherServer *redisServer
 	// lostRecords is true once a person has deleted needed records.
 	lostRecords bool
+	// silentRuns counts the consecutive runs that left long-expired records without saying so.
+	silentRuns int
 	// failures says whether messages fail each day.
 	failures bool
 	// waiting are the messages in the failure queues, and failedIDs the ids of all that ever failed.

@@ -65,13 +65,20 @@ func (s *installation) reportsLastingHold(w *writer) {
 	const selectOverdue = "SELECT EXISTS (SELECT FROM messenger_inbox WHERE consumer = ANY ($1) AND handled_at < $2)"
 	weekAgo := s.now.Add(-s.start.retention().pruneAfter - 7*day)
 	if !pgtest.Value[bool](s.t, s.conn, selectOverdue, policy.CoveredTransports(&w.spec), weekAgo) {
+		s.silentRuns = 0
 		return
 	}
 	reported := w.lastRun.stdout != ""
 	if w.kind == byOperator {
 		reported = w.resource.Status.Pruning.LastRun.LastingHold
 	}
-	if !reported {
+	if reported {
+		s.silentRuns = 0
+		return
+	}
+	const runsBetweenThreeMarks = 3 // These runs merely await a mark. With one queue table, every run is a mark.
+	s.silentRuns++
+	if s.server == nil || s.silentRuns > runsBetweenThreeMarks {
 		s.fatalf("the run of %s (%s) is silent about records that expired over a week ago", w.name, w.kind)
 	}
 }

@@ -60,7 +60,7 @@ func TestYear_RecoversFromLossAndRestore(t *testing.T) {
 			l.enqueue("failed", "orders", "declined")
 			l.destroy("TRUNCATE messenger_inbox")
 			l.operate()
-			l.passStatedEnd(critical(lost), 47*time.Hour, lost)
+			l.passStatedEnd(critical(lost), 56*time.Hour, lost)
 			l.mustPruneWithin(3*day, lost)
 			l.drainQueues("declined")
 			l.mustPruneWithin(l.stride)

@@ -87,7 +87,7 @@ func TestReady_RequiresWorkerPrivileges(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newHarness(t, "database: "+database)
 			app := pgtest.NewRole(t, s.adminURL(t), symfony.InboxTable, symfony.InboxIndex,
-				"GRANT SELECT, DELETE ON messenger_inbox TO {role}")
+				"GRANT SELECT, UPDATE, DELETE ON messenger_inbox TO {role}")
 			observer := pgtest.NewRole(t, s.adminURL(t), "GRANT SELECT ON messenger_inbox TO {role}")
 			putSecretValues(t, s.inbox.Namespace, "app", map[string]string{"url": app.URL})
 			putSecretValues(t, s.inbox.Namespace, "observer", map[string]string{"url": observer.URL})
