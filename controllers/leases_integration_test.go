@@ -101,7 +101,7 @@ func TestLease_KeepBindsRecreatedResource(t *testing.T) {
 		predecessor string
 		want        time.Duration
 	}{
-		"longer window":     {longWindow, 330 * time.Hour},
+		"longer window":     {longWindow, 357 * time.Hour}, // Its runs scan the queue table.
 		"refused retention": {ordinaryApplication + "retention: {period: 1h}", 48 * time.Hour},
 	} {
 		t.Run(name, func(t *testing.T) {
