@@ -43,13 +43,11 @@ linters:
             - "**/internal/schedule/*.go"
             - "**/internal/display/*.go"
             - "**/internal/errclass/*.go"
-            - "**/internal/broker/dsn/*.go"
             - "**/internal/inbox/lease/*.go"
             - "**/internal/inbox/lossdetect/*.go"
             - "!$test"
           allow:
             - $gostd
-            - net/url$
             - k8s.io/apimachinery/pkg
             - github.com/robfig/cron/v3
             - github.com/messaginginbox/operator/api/v1alpha1
@@ -57,7 +55,6 @@ linters:
             - github.com/messaginginbox/operator/internal/schedule$
             - github.com/messaginginbox/operator/internal/display$
             - github.com/messaginginbox/operator/internal/errclass$
-            - github.com/messaginginbox/operator/internal/broker/dsn$
             - github.com/messaginginbox/operator/internal/inbox/lease$
             - github.com/messaginginbox/operator/internal/inbox/lossdetect$
           deny:

@@ -135,7 +135,7 @@ test-symfony: ## Run the tests that use PHP, with Debian's Symfony or the autolo
 		result=$$?; php test/e2e/testdata/shop/console.php about && exit $$result
 
 # The packages that share memory between goroutines. The pruner does so only to cancel a statement.
-# The histories run one writer at a time, so they are left out.
+# The histories start one run at a time, so they are left out.
 RACE = ./controllers ./internal/broker/queuescan ./internal/dbschema ./internal/egress ./internal/postgres \
 	./internal/telemetry/metrics ./internal/inbox/drill
 PRUNER_RACE = TestPrune_FinishesBatchWhenInterrupted TestPrune_CancelsSlowBatchWhenInterrupted \

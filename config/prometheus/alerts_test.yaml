@@ -432,7 +432,7 @@ tests:
     values: 900x1500
   - series: messaginginbox_prune_last_complete{namespace="shop",name="removed"}
     values: 1x1500
-  # The last run kept its records for 26 hours more; an hour later a previous retention ends.
+  # The last run kept its records for 26 hours more; an hour later the keep of an earlier manifest ends.
   - series: messaginginbox_table_oldest_record_timestamp_seconds{namespace="shop",name="shortened"}
     values: -698400x1500
   - series: messaginginbox_prune_last_cutoff_timestamp_seconds{namespace="shop",name="shortened"}

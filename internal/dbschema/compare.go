@@ -71,7 +71,7 @@ func (v Verdict) AwaitsUniqueKey() bool {
 }
 
 // RenewalBlocker returns the first finding that forbids renewal, because the table may not be an
-// inbox or cannot be written. It returns nil if records and leases may be written.
+// inbox or cannot be written. It returns nil if records and the lease row may be written.
 func (v Verdict) RenewalBlocker() *Finding {
 	for _, finding := range v.Findings {
 		if finding.Blocking && !finding.allowsRenewal {

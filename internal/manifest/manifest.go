@@ -173,8 +173,7 @@ func addSecretRefs(spec map[string]any) {
 	for _, item := range transports {
 		if t, _ := item.(map[string]any); t["type"] == "redis" {
 			// Each transport has its own variable, but queues with equal references count as one. A digest
-			// of the transport's name is distinct and always a valid Secret name. Unlike an index, it also
-			// stays the same when the transports are reordered.
+			// of the transport's name is distinct and always a valid Secret name.
 			add(t["queue"], fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, t["name"]))))
 		}
 	}

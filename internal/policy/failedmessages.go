@@ -11,7 +11,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
@@ -46,7 +45,7 @@ func failedMessagesMayWait(spec *v1alpha1.MessagingInboxSpec, scan *v1alpha1.Sca
 		}
 	}
 	return slices.ContainsFunc(scan.Queues, func(q v1alpha1.ScannedQueue) bool {
-		table := dsn.ParseSource(q.Source).Name
+		table, _, _ := strings.Cut(q.Source, " at ") // A source is NAME or "NAME at SERVER".
 		work, named := workTables[q.Queue]
 		return q.Messages > q.WithoutID && (!named || !strings.HasSuffix("."+table, "."+work))
 	})

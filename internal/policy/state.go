@@ -90,7 +90,7 @@ func Load(inbox *v1alpha1.MessagingInbox) *Resource {
 }
 
 // save encodes the state into the status. A state that cannot be stored is replaced by one that Load
-// rejects, so that the rest of the status can still be written.
+// treats as new, so that the rest of the status can still be written.
 func (r *Resource) save() {
 	r.State.Version = stateVersion
 	encoded, err := json.Marshal(r.State)

@@ -30,7 +30,7 @@ type relation struct {
 // https://www.postgresql.org/docs/current/catalog-pg-class.html
 var otherKinds = map[string]string{"v": "a view", "m": "a materialized view", "f": "a foreign table"}
 
-// HoldTable resolves a table name and returns it quoted and schema-qualified. It locks the table
+// LockTable resolves a table name and returns it quoted and schema-qualified. It locks the table
 // against being dropped or renamed until the transaction ends.
 //
 // It returns an *errclass.Failure if a query might miss rows:
@@ -40,7 +40,7 @@ var otherKinds = map[string]string{"v": "a view", "m": "a materialized view", "f
 //     The application's search_path may then find another table.
 //
 // If there is no such table, the error is ErrNotFound.
-func HoldTable(ctx context.Context, tx pgx.Tx, name pgx.Identifier, expectedSchema string) (string, error) {
+func LockTable(ctx context.Context, tx pgx.Tx, name pgx.Identifier, expectedSchema string) (string, error) {
 	found, err := resolve(ctx, tx, name)
 	if err != nil {
 		return "", err
@@ -52,11 +52,11 @@ func HoldTable(ctx context.Context, tx pgx.Tx, name pgx.Identifier, expectedSche
 	if _, err = tx.Exec(ctx, `SELECT FROM `+qualified+` LIMIT 0`); err != nil {
 		return "", err
 	}
-	held, err := resolve(ctx, tx, pgx.Identifier{found.schema, found.table})
+	locked, err := resolve(ctx, tx, pgx.Identifier{found.schema, found.table})
 	if err != nil {
 		return "", err
 	}
-	if held.oid != found.oid {
+	if locked.oid != found.oid {
 		return "", fmt.Errorf("table %s was replaced while it was being read; the operation can be retried", qualified)
 	}
 	return qualified, nil

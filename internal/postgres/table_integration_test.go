@@ -17,31 +17,31 @@ import (
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
-// holdTable calls HoldTable in its own transaction.
-func holdTable(t *testing.T, conn *pgx.Conn, name ...string) (held string, err error) {
+// lockInTransaction calls LockTable in its own transaction.
+func lockInTransaction(t *testing.T, conn *pgx.Conn, name ...string) (locked string, err error) {
 	t.Helper()
-	err = postgres.Limits{}.Read(t.Context(), conn, func(tx pgx.Tx) (holdErr error) {
-		held, holdErr = postgres.HoldTable(t.Context(), tx, name, "")
-		return holdErr
+	err = postgres.Limits{}.Read(t.Context(), conn, func(tx pgx.Tx) (lockErr error) {
+		locked, lockErr = postgres.LockTable(t.Context(), tx, name, "")
+		return lockErr
 	})
-	return held, err
+	return locked, err
 }
 
-func TestHoldTable_AcceptsOnlyCompleteTables(t *testing.T) {
+func TestLockTable_AcceptsOnlyCompleteTables(t *testing.T) {
 	t.Parallel()
 	const plain = `CREATE TABLE queue (id bigint)`
 	for name, test := range map[string]struct {
 		setUp    []string
 		table    []string
-		held     string // the expected qualified name
+		locked   string // the expected qualified name
 		reason   string
 		wantText []string
 	}{
-		"table":          {setUp: []string{plain}, table: []string{"queue"}, held: `"public"."queue"`},
-		"qualified name": {setUp: []string{plain}, table: []string{"public", "queue"}, held: `"public"."queue"`},
+		"table":          {setUp: []string{plain}, table: []string{"queue"}, locked: `"public"."queue"`},
+		"qualified name": {setUp: []string{plain}, table: []string{"public", "queue"}, locked: `"public"."queue"`},
 		"partitioned table": {setUp: []string{`CREATE TABLE queue (id bigint) PARTITION BY LIST (id)`,
 			`CREATE TABLE one PARTITION OF queue DEFAULT`},
-			table: []string{"queue"}, held: `"public"."queue"`},
+			table: []string{"queue"}, locked: `"public"."queue"`},
 		"one partition": {setUp: []string{`CREATE TABLE all_of_it (id bigint) PARTITION BY LIST (id)`,
 			`CREATE TABLE queue PARTITION OF all_of_it DEFAULT`},
 			table: []string{"queue"}, reason: errclass.ReasonSchemaMismatch,
@@ -60,20 +60,20 @@ func TestHoldTable_AcceptsOnlyCompleteTables(t *testing.T) {
 			`CREATE TABLE shop.queue (id bigint)`}, table: []string{"queue"}, reason: errclass.ReasonAmbiguousTable,
 			wantText: []string{`the name resolves to "public"."queue"`, "schemas (shop)", "with its schema, or rename the other if it is a copy"}},
 		"qualified duplicate name": {setUp: []string{plain, `CREATE SCHEMA shop`,
-			`CREATE TABLE shop.queue (id bigint)`}, table: []string{"shop", "queue"}, held: `"shop"."queue"`},
+			`CREATE TABLE shop.queue (id bigint)`}, table: []string{"shop", "queue"}, locked: `"shop"."queue"`},
 		"view shadows table": {setUp: []string{`CREATE SCHEMA shop`, `CREATE TABLE shop.queue (id bigint)`,
 			`CREATE VIEW queue AS SELECT * FROM shop.queue WHERE id < 100`}, table: []string{"queue"},
 			reason: errclass.ReasonSchemaMismatch, wantText: []string{"a view"}},
 		"name that needs quoting": {setUp: []string{`CREATE TABLE "my ""queue.""" (id bigint)`},
-			table: []string{`my "queue."`}, held: `"public"."my ""queue."""`},
+			table: []string{`my "queue."`}, locked: `"public"."my ""queue."""`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			conn := connect.Open(t, pgtest.Shared(t).NewDatabase(t))
 			pgtest.Execute(t, conn, test.setUp...)
-			held, err := holdTable(t, conn, test.table...)
-			if failure := postgres.Classify(err); held != test.held || failure.Reason != test.reason {
-				t.Fatalf("held %q with %+v, want %q with reason %q", held, failure, test.held, test.reason)
+			locked, err := lockInTransaction(t, conn, test.table...)
+			if failure := postgres.Classify(err); locked != test.locked || failure.Reason != test.reason {
+				t.Fatalf("locked %q with %+v, want %q with reason %q", locked, failure, test.locked, test.reason)
 			}
 			if err != nil {
 				must.Contain(t, err.Error(), test.wantText...)
@@ -83,7 +83,7 @@ func TestHoldTable_AcceptsOnlyCompleteTables(t *testing.T) {
 	t.Run("missing table", func(t *testing.T) {
 		t.Parallel()
 		conn := connect.Open(t, pgtest.Shared(t).NewDatabase(t))
-		if _, err := holdTable(t, conn, "queue"); !errors.Is(err, postgres.ErrNotFound) {
+		if _, err := lockInTransaction(t, conn, "queue"); !errors.Is(err, postgres.ErrNotFound) {
 			t.Errorf("got %v, want ErrNotFound", err)
 		}
 	})
@@ -91,24 +91,24 @@ func TestHoldTable_AcceptsOnlyCompleteTables(t *testing.T) {
 		t.Parallel()
 		conn := connect.Open(t, pgtest.Shared(t).NewDatabase(t))
 		pgtest.Execute(t, conn, plain, `CREATE TEMPORARY TABLE queue (id bigint)`)
-		if _, err := holdTable(t, conn, "queue"); postgres.Classify(err).Reason != errclass.ReasonSchemaMismatch {
+		if _, err := lockInTransaction(t, conn, "queue"); postgres.Classify(err).Reason != errclass.ReasonSchemaMismatch {
 			t.Errorf("error %v, want a refusal of the temporary table", err)
 		}
 	})
 }
 
-func TestHoldTable_BlocksRename(t *testing.T) {
+func TestLockTable_BlocksRename(t *testing.T) {
 	t.Parallel()
 	target := pgtest.Shared(t).NewDatabase(t)
 	conn, other := connect.Open(t, target),
 		connect.Limited(t, connect.Config(t, target), postgres.Limits{LockTimeout: 100 * time.Millisecond})
 	pgtest.Execute(t, conn, `CREATE TABLE queue (id bigint)`)
 	err := postgres.Limits{}.Read(t.Context(), conn, func(tx pgx.Tx) error {
-		if _, err := postgres.HoldTable(t.Context(), tx, pgx.Identifier{"queue"}, ""); err != nil {
+		if _, err := postgres.LockTable(t.Context(), tx, pgx.Identifier{"queue"}, ""); err != nil {
 			return err
 		}
 		_, err := other.Exec(t.Context(), `ALTER TABLE queue RENAME TO former`)
-		must.Equal(t, postgres.Classify(err).Reason, errclass.ReasonLockTimeout, "renaming the held table:", err)
+		must.Equal(t, postgres.Classify(err).Reason, errclass.ReasonLockTimeout, "renaming the locked table:", err)
 		return nil
 	})
 	if err != nil {
@@ -116,7 +116,7 @@ func TestHoldTable_BlocksRename(t *testing.T) {
 	}
 }
 
-func TestHoldTable_RejectsRowLevelSecurity(t *testing.T) {
+func TestLockTable_RejectsRowLevelSecurity(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
 		statements []string // {role} is the role
@@ -144,7 +144,7 @@ func TestHoldTable_RejectsRowLevelSecurity(t *testing.T) {
 				`ALTER TABLE queue ENABLE ROW LEVEL SECURITY`)
 			role := pgtest.NewRole(t, target, append([]string{`GRANT SELECT ON queue TO {role}`}, test.statements...)...)
 			conn := connect.Open(t, role.URL)
-			_, err := holdTable(t, conn, "queue")
+			_, err := lockInTransaction(t, conn, "queue")
 			var rows int
 			countErr := conn.QueryRow(t.Context(), `SELECT count(*) FROM queue`).Scan(&rows)
 			if test.refused != "" {
@@ -156,7 +156,7 @@ func TestHoldTable_RejectsRowLevelSecurity(t *testing.T) {
 	}
 }
 
-// assertRowSecurityErrors checks that both HoldTable and a plain query failed because of row-level security.
+// assertRowSecurityErrors checks that both LockTable and a plain query failed because of row-level security.
 func assertRowSecurityErrors(t *testing.T, refused error, advice string, queryErr error) {
 	t.Helper()
 	if failure := postgres.Classify(refused); failure.Reason != errclass.ReasonRowLevelSecurity ||

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/messaginginbox/operator/internal/inbox/leasetable"
 )
 
 // deleteSQL is the statement that deletes every batch. It checks its own preconditions, so a change
@@ -60,7 +62,7 @@ func (d *deleter) deleteBatch(ctx context.Context, where predicate, before ...st
 		return 0, err
 	}
 	if rows == 0 {
-		err = d.checkRefused(ctx)
+		err = d.checkBlocked(ctx)
 	}
 	return rows, err
 }
@@ -78,7 +80,7 @@ func (d *deleter) delete(where predicate, rows *int64) statement {
 	sql := strings.NewReplacer(
 		"{batch}", where.condition,
 		"{cutoff_read_at}", where.bind(`$%d::timestamptz`, d.session.earliest.Add(-clockTolerance)),
-		"{unknown_lease}", where.bind(d.table.leases.Changed(), d.knownLeases),
+		"{unknown_lease}", where.bind(leasetable.Changed, d.knownLeases),
 		"{table_unchanged}", where.bind(tableUnchangedSQL, d.table.identity()),
 	).Replace(deleteSQL)
 	return statement{sql: d.table.sql(sql), arguments: where.arguments, rowsAffected: rows}

@@ -38,7 +38,7 @@ func (r *run) awaitsMark(limit lease.Limit) bool { return limit.KeptBy == nil &&
 // explainLimit adds to the report why expired records remain, and until when.
 func (r *run) explainLimit(limit lease.Limit) {
 	rule := r.options.rule()
-	nextCutoff := r.recorded.Row.NextCutoff(rule)
+	nextAdvance := r.recorded.Row.NextAdvance(rule)
 	switch keeper := limit.KeptBy; {
 	case keeper != nil && keeper.Keep <= rule.Keep():
 		r.report.note("records are kept for the %s that this manifest requires", display.WithDays(keeper.Keep))
@@ -48,11 +48,11 @@ func (r *run) explainLimit(limit lease.Limit) {
 		r.advice = fmt.Sprintf("If that manifest no longer runs, and none of its messages can be redelivered that late, "+
 			"run: DELETE FROM %s WHERE consumer = '%s' AND message_id LIKE '%s';",
 			r.table.name, lease.TransportName, lease.KeepPattern(keeper.Keep))
-	case nextCutoff.IsZero():
+	case nextAdvance.IsZero():
 		r.report.note("deletion is on hold until a scan of the queues is complete")
 	default:
-		// The stored row rounds the end of its last mark up, so add that second.
-		r.report.HoldUntil = nextCutoff.UTC().Add(2 * time.Second).Truncate(time.Second)
+		// Round up, and add a second because a scan's start is truncated.
+		r.report.HoldUntil = nextAdvance.UTC().Add(2 * time.Second).Truncate(time.Second)
 		r.report.note("some expired records are on hold until a run after %s, because a message that no scan has seen may need them",
 			instant(r.report.HoldUntil))
 		if !r.recorded.Continued {

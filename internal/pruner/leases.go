@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/inbox/leasetable"
 )
 
 // errLeasesChanged reports that a DELETE was blocked by a lease row that the run has not read.
@@ -76,8 +77,8 @@ func (r *run) recheckLeases(ctx context.Context) error {
 	return nil
 }
 
-// checkRefused finds out whether a DELETE that removed nothing was blocked by its preconditions.
-func (d *deleter) checkRefused(ctx context.Context) error {
+// checkBlocked finds out whether a DELETE that removed nothing was blocked by its preconditions.
+func (d *deleter) checkBlocked(ctx context.Context) error {
 	if d.dryRun {
 		return nil
 	}
@@ -92,7 +93,7 @@ func (d *deleter) checkRefused(ctx context.Context) error {
 }
 
 func (d *deleter) leasesChanged(changed *bool) statement {
-	sql := d.table.sql("SELECT " + fmt.Sprintf(d.table.leases.Changed(), 1))
+	sql := d.table.sql("SELECT " + fmt.Sprintf(leasetable.Changed, 1))
 	return statement{sql: sql, arguments: []any{d.knownLeases}, row: []any{changed}}
 }
 
@@ -100,12 +101,12 @@ func (d *deleter) leasesChanged(changed *bool) statement {
 // no records.
 func (r *run) deleteStaleLeases(ctx context.Context) error {
 	stale := r.leases.StaleIDs()
-	storedScan := r.report.Scan == nil || !r.report.Scan.StartedAt.IsZero()
-	if len(stale) == 0 || r.options.DryRun || !storedScan {
+	wroteRow := r.report.Scan == nil || !r.report.Scan.StartedAt.IsZero()
+	if len(stale) == 0 || r.options.DryRun || !wroteRow {
 		return nil
 	}
 	var where predicate
-	where.condition = where.bind(r.table.leases.OneOf(), stale)
+	where.condition = where.bind(leasetable.OneOf, stale)
 	var rows int64
 	err := r.retry(ctx, func() error { return r.session.transaction(ctx, r.deleter.delete(where, &rows)) })
 	if err != nil {

@@ -256,8 +256,8 @@ func TestDelete_IsBlockedByChangedLeaseRow(t *testing.T) {
 	if err := d.session.transaction(context.Background(), deletion); err != nil || rows != 0 {
 		t.Errorf("%d records are deleted: %v", rows, err)
 	}
-	if err := d.checkRefused(context.Background()); err != errLeasesChanged { //nolint:errorlint // it is not wrapped
-		t.Errorf("checkRefused returned %v, want errLeasesChanged", err)
+	if err := d.checkBlocked(context.Background()); err != errLeasesChanged { //nolint:errorlint // it is not wrapped
+		t.Errorf("checkBlocked returned %v, want errLeasesChanged", err)
 	}
 }
 

@@ -22,6 +22,9 @@ import (
 // but refuses to delete. When ctx is canceled, the run stops after the current batch. If progress is
 // not nil, it is called after every batch.
 //
+// A manifest whose retention is refused still renews: its caller sets o.RenewOnly, which skips the
+// check of the retention and ends the run before it deletes.
+//
 // Prune needs exclusive use of conn. It returns an error if and only if the result is Failed; the
 // report then counts the records that were deleted before the failure.
 func Prune(ctx context.Context, conn *pgx.Conn, o Options, progress func(Progress)) (Report, error) {
@@ -165,7 +168,7 @@ func (r *run) setCutoff(ctx context.Context) (withheld bool, err error) {
 		r.cutoff = expired
 		return false, nil
 	}
-	r.cutoff = expiry(limit.Before, 0)
+	r.cutoff = limit.Before.UTC().Truncate(time.Second)
 	return r.reportWithheld(ctx, limit, expired)
 }
 

@@ -52,7 +52,8 @@ type Report struct {
 	Reason string `json:"reason"`
 	// Message is the human-readable description of the result.
 	Message string `json:"message"`
-	// HoldUntil is set if expired records wait for marks. It is the earliest time at which a run deletes more.
+	// HoldUntil is the earliest time at which a run deletes more. A hold means that expired records remain
+	// because of the lease rows: the run's marks, or another row's keep. Only a hold by marks sets HoldUntil.
 	HoldUntil time.Time `json:"holdUntil,omitzero"`
 	// LastingHold reports that the run left a record that expired over a week ago, and not merely because it
 	// awaits its next mark. The message gives the cause.

@@ -19,7 +19,7 @@ var errClockMovedBack = errors.New("the clock of the database was set back")
 
 // transactionSettingsSQL starts every transaction, and returns the clock and the next transaction id.
 // The settings last only for the transaction, so they work behind a pooler. Commits are asynchronous,
-// because the next run repeats any deletion or renewal lost in a crash. The safe cutoff is written
+// because the next run repeats any deletion or renewal lost in a crash. The lease row is written
 // after the renewals, so it cannot survive without them. Sequential scans and sorts are disabled, so
 // that outdated statistics cannot make a batch read the whole table.
 const transactionSettingsSQL = `SELECT clock_timestamp(), pg_snapshot_xmax(pg_current_snapshot())::text::bigint,

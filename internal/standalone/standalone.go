@@ -41,8 +41,8 @@ func (r Result) Ready() bool {
 	return meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.ConditionReady)
 }
 
-// Manifests evaluates each manifest on its own. It inspects the database and the
-// queues that env names. If env is nil, it opens no connection. It ignores a manifest's status.
+// Manifests evaluates the manifests. It inspects the database and the queues that env names.
+// If env is nil, it opens no connection. It ignores a manifest's status.
 func Manifests(ctx context.Context, inboxes []*v1alpha1.MessagingInbox, env runconfig.Env) []Result {
 	results := make([]Result, 0, len(inboxes))
 	for _, inbox := range inboxes {

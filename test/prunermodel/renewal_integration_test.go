@@ -11,7 +11,6 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
@@ -131,7 +130,7 @@ func newRenewalModel(t *testing.T, server *pgtest.Server, d deployment, seed uin
 	}
 	m.renewal = pruner.Renewal{
 		Rule: rule,
-		Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]dsn.Source, error) {
+		Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]queuescan.Source, error) {
 			return queuescan.Scan(ctx, []queuescan.Target{target}, visit)
 		},
 	}

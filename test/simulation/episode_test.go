@@ -408,7 +408,7 @@ func (e *episode) storeScan(scan lease.Scan) {
 	if e.alterScan != nil {
 		e.alterScan(&scan)
 	}
-	result := e.leases.Record(e.rule, scan)
+	result := e.leases.Apply(e.rule, scan)
 	if !result.MissedDeadline.IsZero() {
 		e.violate(missed)
 	}
@@ -425,7 +425,7 @@ func (e *episode) storeRow(row lease.Row) {
 	}
 	e.row.Written = row.Written
 	if row != e.row { // Most scans are no marks, and encoding dominates the simulation's time.
-		e.row = lease.Decode(e.leases.Store(row)[0].ID, row.Written)
+		e.row = lease.Decode(e.leases.Writes(row)[0].ID, row.Written)
 	}
 	e.leases.Rows = append(e.leases.Rows[:0], e.row)
 }

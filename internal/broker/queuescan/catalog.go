@@ -11,7 +11,6 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
@@ -142,7 +141,7 @@ type Selection struct {
 // gives an *UnreadError, because it may be a mere copy. It also returns Tables.Missing.
 func ScanOtherTables(
 	ctx context.Context, inbox Target, selection Selection, visit func(Message) error,
-) (sources []dsn.Source, missing []string, err error) {
+) (sources []Source, missing []string, err error) {
 	var found Tables
 	pool, err := inbox.open(ctx)
 	if err == nil {

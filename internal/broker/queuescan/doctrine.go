@@ -54,15 +54,15 @@ func (t Target) SameTable(other Target) bool {
 	return t.database.Fingerprint() == other.database.Fingerprint() && slices.Equal(table, otherTable)
 }
 
-// holdTable resolves and locks the table of a Doctrine transport; see postgres.HoldTable.
+// resolveAndLock resolves and locks the table of a Doctrine transport; see postgres.LockTable.
 //
 // With a schema per tenant, several schemas have a table of the same name. An unqualified name is
 // then accepted only if it resolves to the inbox's schema, which suggests that the role has the
 // tenant's search_path. This does not apply to public, which is on every default search_path.
-func (t Target) holdTable(ctx context.Context, tx pgx.Tx) (string, error) {
+func (t Target) resolveAndLock(ctx context.Context, tx pgx.Tx) (string, error) {
 	name, _ := t.doctrineTable()
 	if t.InInboxDatabase() && t.InboxSchema != "public" {
-		return postgres.HoldTable(ctx, tx, name, t.InboxSchema)
+		return postgres.LockTable(ctx, tx, name, t.InboxSchema)
 	}
-	return postgres.HoldTable(ctx, tx, name, "")
+	return postgres.LockTable(ctx, tx, name, "")
 }

@@ -5,8 +5,6 @@ import (
 	"maps"
 	"slices"
 	"time"
-
-	"github.com/messaginginbox/operator/internal/broker/dsn"
 )
 
 // maxQueues limits the queues that a Summary distinguishes.
@@ -16,8 +14,8 @@ const maxQueues = 1000
 type Queue struct {
 	// Source and Name are Message.Source and Message.Queue. Name is empty if the table or stream has
 	// no messages.
-	Source dsn.Source `json:"source"`
-	Name   string     `json:"queue,omitempty"`
+	Source Source `json:"source"`
+	Name   string `json:"queue,omitempty"`
 	// Messages is the number of messages.
 	Messages int64 `json:"messages"`
 	// WithoutID is the number of those messages that are known to have no id.
@@ -32,7 +30,7 @@ type Summary struct {
 }
 
 type queueKey struct {
-	source dsn.Source
+	source Source
 	name   string
 }
 
@@ -63,7 +61,7 @@ func (s *Summary) Add(m Message) {
 }
 
 // Queues returns the queues, oldest message first, followed by the sources that had no message.
-func (s *Summary) Queues(sources []dsn.Source) []Queue {
+func (s *Summary) Queues(sources []Source) []Queue {
 	queues := slices.SortedFunc(maps.Values(s.queues), func(a, b Queue) int {
 		return cmp.Or(a.Oldest.Compare(b.Oldest), a.Source.Compare(b.Source), cmp.Compare(a.Name, b.Name))
 	})

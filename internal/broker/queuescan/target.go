@@ -34,7 +34,7 @@ type Target struct {
 	Type redelivery.Type
 	// Place names the transport's queue, stream or table.
 	Place Place
-	// InboxSchema is the schema of the inbox table, if known. See holdTable.
+	// InboxSchema is the schema of the inbox table, if known. See resolveAndLock.
 	InboxSchema string
 	// Limits apply to the connections of a Doctrine transport.
 	Limits postgres.Limits

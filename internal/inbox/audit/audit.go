@@ -1,5 +1,5 @@
 // Package audit finds waiting messages whose inbox records Symfony's garbage collection will delete
-// or may have deleted, and says of each failed message whether it was handled. It only reads, and
+// or may have deleted, and says of each failed message whether it has a record. It only reads, and
 // needs neither a manifest nor a cluster.
 package audit
 
@@ -15,7 +15,6 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/display"
@@ -155,7 +154,7 @@ type auditor struct {
 	tableMissing bool
 	unprotected  int64 // failed messages, if tableMissing
 
-	sources          []dsn.Source
+	sources          []queuescan.Source
 	queues, unlisted queuescan.Summary
 	failed           int64 // messages with a failure stamp
 	pending          []queuescan.Message
@@ -242,8 +241,8 @@ func (a *auditor) readTable(ctx context.Context, contract dbschema.Contract) (er
 	a.names = contract.Names()
 	var count int64
 	err = limits.Read(ctx, a.conn, func(tx pgx.Tx) error {
-		if _, holdErr := postgres.HoldTable(ctx, tx, table, ""); holdErr != nil {
-			return holdErr
+		if _, lockErr := postgres.LockTable(ctx, tx, table, ""); lockErr != nil {
+			return lockErr
 		}
 		return tx.QueryRow(ctx, a.names.Replace(countRecordsSQL), reserved, CountLimit).Scan(&count)
 	})

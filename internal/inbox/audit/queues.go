@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
@@ -69,7 +68,7 @@ func (a *auditor) scanQueues(ctx context.Context, config *postgres.Config) error
 }
 
 func (a *auditor) hasRead(table string) bool {
-	return slices.Contains(a.sources, dsn.ParseSource(table))
+	return slices.Contains(a.sources, queuescan.ParseSource(table))
 }
 
 // findTables searches the catalog, unless the options list the tables.
@@ -128,10 +127,10 @@ func (a *auditor) scan(ctx context.Context, target queuescan.Target) error {
 		return a.err
 	}
 	target.InboxSchema = a.schema
-	var visited []dsn.Source // A scan that fails does not return its source.
+	var visited []queuescan.Source // A scan that fails does not return its source.
 	read, err := queuescan.ScanDetails(ctx, []queuescan.Target{target}, func(m queuescan.Message) error {
 		if visited == nil {
-			visited = []dsn.Source{m.Source}
+			visited = []queuescan.Source{m.Source}
 		}
 		a.err = a.visit(ctx, m)
 		return a.err

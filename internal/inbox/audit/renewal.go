@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/redelivery"
@@ -72,7 +71,7 @@ type scans struct {
 func (a *auditor) recentScans(leases lease.Set) scans {
 	isRecent := func(scan time.Time) bool { return leases.Now.Sub(scan) < min(recentScan, a.options.Retention/2) }
 	s := scans{sources: a.runSources}
-	if row := leases.Series(lease.Digest(a.runSources...)); isRecent(row.Written) {
+	if row := leases.LastRow(lease.Digest(a.runSources...)); isRecent(row.Written) {
 		s.series = row
 	}
 	if last := leases.LastScan(); isRecent(last) {
@@ -81,10 +80,12 @@ func (a *auditor) recentScans(leases lease.Set) scans {
 	return s
 }
 
-func (s scans) includes(source dsn.Source) bool { return slices.Contains(s.sources, source.String()) }
+func (s scans) includes(source queuescan.Source) bool {
+	return slices.Contains(s.sources, source.String())
+}
 
 // since returns the time from which runs have scanned a source without a break, or zero.
-func (s scans) since(source dsn.Source) time.Time {
+func (s scans) since(source queuescan.Source) time.Time {
 	if !s.includes(source) {
 		return time.Time{}
 	}
@@ -92,7 +93,7 @@ func (s scans) since(source dsn.Source) time.Time {
 }
 
 // lastRenewal returns the recent scan that keeps the record of a message in a source, or zero.
-func (a *auditor) lastRenewal(s scans, source dsn.Source, handled time.Time) time.Time {
+func (a *auditor) lastRenewal(s scans, source queuescan.Source, handled time.Time) time.Time {
 	isExpired := a.report.Time.Sub(handled) >= a.options.Retention
 	if isExpired || !s.includes(source) {
 		return time.Time{}

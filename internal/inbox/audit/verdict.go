@@ -14,7 +14,7 @@ import (
 // clockSkew is the tolerated difference between the clocks of senders, workers and the database.
 const clockSkew = 5 * time.Minute
 
-// Verdict says whether a failed message was handled in the transport in which it last failed.
+// Verdict says whether a failed message has a record in the transport in which it last failed.
 type Verdict string
 
 // The verdicts.

@@ -48,8 +48,8 @@ func (tb *table) run(rule Rule, scan Scan, hours ...time.Duration) Result {
 
 func (tb *table) record(rule Rule, scan Scan, end time.Time) {
 	tb.Now = end
-	tb.last = tb.Record(rule, scan)
-	for _, write := range tb.Store(tb.last.Row) {
+	tb.last = tb.Apply(rule, scan)
+	for _, write := range tb.Writes(tb.last.Row) {
 		tb.Rows = slices.DeleteFunc(tb.Rows, func(r Row) bool { return r.ID == write.Replaces })
 		tb.Rows = append(tb.Rows, Decode(write.ID, end))
 	}

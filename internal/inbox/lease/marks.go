@@ -5,7 +5,7 @@ import "time"
 // Marks are the last three marks of a row. The zero value has none.
 type Marks struct {
 	// Cutoffs has one time for each mark, oldest first, or zero. It is the scan's start minus the threshold:
-	// no message that the scan saw has an older record.
+	// no message that the scan saw has an older record. After two snapshots, the first two are equal.
 	Cutoffs [3]time.Time
 	// LastEnded is when the scan of the last mark ended.
 	LastEnded time.Time
@@ -44,8 +44,8 @@ func (m Marks) nextMark(rule Rule) time.Time {
 	return m.LastEnded.Add(rule.Spacing())
 }
 
-// NextCutoff returns the earliest time at which a scan advances the cutoff, or zero if there is no mark.
-func (m Marks) NextCutoff(rule Rule) time.Time {
+// NextAdvance returns the earliest time at which a scan advances the cutoff, or zero if there is no mark.
+func (m Marks) NextAdvance(rule Rule) time.Time {
 	needsTwoMarks := m.Cutoffs[1].IsZero() && !m.Snapshots
 	switch {
 	case m.LastEnded.IsZero():

@@ -40,13 +40,13 @@ func TestLimit_IsFirstOfThreeMarksMinusThreshold(t *testing.T) {
 	} {
 		result := tb.run(withBroker, complete, step.hour)
 		must.Equal(t, tb.limit(), step.limit, "limit at hour", int(step.hour))
-		must.Equal(t, result.Row.NextCutoff(withBroker), step.next, "next cutoff at hour", int(step.hour))
+		must.Equal(t, result.Row.NextAdvance(withBroker), step.next, "next advance at hour", int(step.hour))
 		must.Equal(t, result.Continued, step.hour > 0, "continued at hour", int(step.hour))
 	}
 	must.Equal(t, len(tb.Rows), 1)
 }
 
-func TestRecord_MeasuresSpacingFromEndToStart(t *testing.T) {
+func TestApply_MeasuresSpacingFromEndToStart(t *testing.T) {
 	var tb table
 	scan := complete
 	for _, step := range []struct{ start, end, lastEnded time.Duration }{{0, 5, 5}, {52, 54, 5}, {53, 55, 55}} {
@@ -57,17 +57,17 @@ func TestRecord_MeasuresSpacingFromEndToStart(t *testing.T) {
 	must.Equal(t, tb.last.Row.Cutoffs, [3]time.Time{never, at(-12), at(41)})
 }
 
-func TestRecord_NeedsTwoSnapshots(t *testing.T) {
+func TestApply_NeedsTwoSnapshots(t *testing.T) {
 	var tb table
 	first := tb.run(inOneTable, complete, 0, 1).Row
 	must.Equal(t, first.Cutoff(), never)
-	must.Equal(t, first.NextCutoff(inOneTable), at(2))
+	must.Equal(t, first.NextAdvance(inOneTable), at(2))
 	must.Equal(t, tb.run(inOneTable, complete, 2).Row.Cutoff(), at(-12))
 	must.Equal(t, tb.run(inOneTable, complete, 4).Row.Cutoff(), at(-10))
 	must.Equal(t, tb.limit(), at(4-60), "keep still binds")
 }
 
-func TestRecord_SuspendsSnapshotsUntilNextMark(t *testing.T) {
+func TestApply_SuspendsSnapshotsUntilNextMark(t *testing.T) {
 	var tb table
 	tb.run(inOneTable, complete, 0, 2, 4)
 	tb.run(inOneTable, tolerated, 5)
@@ -76,7 +76,7 @@ func TestRecord_SuspendsSnapshotsUntilNextMark(t *testing.T) {
 	must.Equal(t, tb.run(inOneTable, complete, 54).Row.Cutoff(), at(52-12), "two snapshots again")
 }
 
-func TestRecord_NeedsThreeMarksWithoutSnapshots(t *testing.T) {
+func TestApply_NeedsThreeMarksWithoutSnapshots(t *testing.T) {
 	for name, scan := range map[string]Scan{"a tolerated message": tolerated, "a second table": twoTables} {
 		var tb table
 		must.Equal(t, tb.run(inOneTable, scan, 0, 2, 4, 48).Row.Cutoff(), never, name)
@@ -84,7 +84,7 @@ func TestRecord_NeedsThreeMarksWithoutSnapshots(t *testing.T) {
 	}
 }
 
-func TestRecord_ClearsMarksAfterIncompleteScan(t *testing.T) {
+func TestApply_ClearsMarksAfterIncompleteScan(t *testing.T) {
 	for name, scan := range map[string]Scan{"an unreadable message": unreadable, "an unread source": unread} {
 		var tb table
 		tb.run(withBroker, complete, 0, 48, 96)
@@ -92,11 +92,11 @@ func TestRecord_ClearsMarksAfterIncompleteScan(t *testing.T) {
 		must.Equal(t, len(tb.Rows), 1, name)
 		must.Equal(t, tb.Rows[0].Marks, Marks{}, name)
 		must.Equal(t, result.Continued, false, name)
-		must.Equal(t, result.Row.NextCutoff(withBroker), never, name)
+		must.Equal(t, result.Row.NextAdvance(withBroker), never, name)
 	}
 }
 
-func TestRecord_RestartsAfterRestoreOrClockChange(t *testing.T) {
+func TestApply_RestartsAfterRestoreOrClockChange(t *testing.T) {
 	for name, change := range map[string]func(*table){
 		"a second row":          (*table).duplicate,
 		"a row from the future": func(tb *table) { tb.Rows[0].Written = at(98) },

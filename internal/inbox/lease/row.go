@@ -11,8 +11,6 @@ import (
 const (
 	// TransportName is the reserved transport name of lease rows.
 	TransportName = "messaginginbox.lease"
-	// MaxIDLength is the length of Symfony's id column.
-	MaxIDLength = 190
 
 	// idFormat is a row's message id. The suffix is random, so that a restored row collides with no later one.
 	idFormat   = "queues=%s keep=%s spacings=%s since=%s marks=%s %s %s ended=%s snapshots=%t #%s"

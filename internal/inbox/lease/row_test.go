@@ -44,9 +44,10 @@ func TestNewID_RoundsCautiouslyInUTC(t *testing.T) {
 }
 
 func TestNewID_FitsSymfonysColumn(t *testing.T) {
+	const maxIDLength = 190 // the length of Symfony's id column
 	longest := time.Duration(math.MaxInt64).Truncate(hour)
 	id := Row{Key: KeyOf(Rule{Required: longest}, twoTables)}.NewID()
-	must.Equal(t, len(id) <= MaxIDLength, true, len(id), id)
+	must.Equal(t, len(id) <= maxIDLength, true, len(id), id)
 }
 
 func TestDecode_OtherFormatsBindNothing(t *testing.T) {

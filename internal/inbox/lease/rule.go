@@ -8,7 +8,7 @@
 // then seen it, or a scan between them has. So no record from before the first of them is needed. The
 // rule does not depend on the schedule: a pause only postpones the next mark.
 //
-// Each run stores its marks in one row of the inbox table. It calls Set.Record and Set.Store after its
+// Each run stores its marks in one row of the inbox table. It calls Set.Apply and Set.Writes after its
 // scan, and Set.Limit before it deletes. docs/development/leases.md has an example.
 package lease
 
@@ -27,8 +27,8 @@ type Rule struct {
 	RequiredByMaxAge time.Duration `json:"requiredByMaxAge,omitempty"`
 	// Threshold is the age at which a scan renews the record of a waiting message.
 	Threshold time.Duration `json:"threshold,omitempty"`
-	// SnapshotSpacing is how long a worker can hold the only copy of a message. It is 0 unless every
-	// transport is in one scanned Doctrine table.
+	// SnapshotSpacing is the spacing between snapshots: twice maxHandlerTime plus the margin. It is 0
+	// unless every transport is in one scanned Doctrine table.
 	SnapshotSpacing time.Duration `json:"snapshotSpacing,omitempty"`
 	// MaxPause is how long scans may pause before Symfony deletes a needed record. If 0, no scan is late.
 	MaxPause time.Duration `json:"maxPause,omitempty"`
@@ -45,8 +45,8 @@ func (r Rule) Keep() time.Duration {
 	return roundUp(max(r.Required, r.RequiredByMaxAge))
 }
 
-// roundUp lets a row survive a small change of the window. It leaves a retention of seconds unchanged,
-// which rounding would multiply.
+// roundUp keeps the row's key the same after a small change of the window. It leaves a retention of
+// seconds unchanged, which rounding would multiply.
 func roundUp(retention time.Duration) time.Duration {
 	if retention < time.Minute {
 		return retention

@@ -33,8 +33,8 @@ type Result struct {
 	PausedSince time.Time
 }
 
-// Record applies a scan that has just ended.
-func (s Set) Record(rule Rule, scan Scan) Result {
+// Apply returns the result of a scan that has just ended.
+func (s Set) Apply(rule Rule, scan Scan) Result {
 	key := KeyOf(rule, scan)
 	result := Result{Row: Row{Key: key}}
 	if !key.Scans() {
@@ -54,7 +54,9 @@ func (s Set) Record(rule Rule, scan Scan) Result {
 
 	result.Row.Since = scan.Start
 	inTime := result.MissedDeadline.IsZero() && result.PausedSince.IsZero()
-	if since := s.Series(key.Queues).Since; inTime && !since.IsZero() && len(scan.UnreadSources) == 0 {
+	clockWasSetBack := slices.ContainsFunc(s.withKey(key), s.isFromFuture)
+	isUnbroken := inTime && !clockWasSetBack && len(scan.UnreadSources) == 0
+	if since := s.LastRow(key.Queues).Since; isUnbroken && !since.IsZero() {
 		result.Row.Since = since
 	}
 	return result
@@ -64,7 +66,7 @@ func (s Set) Record(rule Rule, scan Scan) Result {
 // was set back.
 func (s Set) marks(key Key) Marks {
 	rows := s.withKey(key)
-	if len(rows) != 1 || rows[0].Written.After(s.Now) {
+	if len(rows) != 1 || s.isFromFuture(rows[0]) {
 		return Marks{}
 	}
 	return rows[0].Marks
@@ -74,13 +76,12 @@ func (s Set) withKey(key Key) []Row {
 	return slices.DeleteFunc(slices.Clone(s.Rows), func(r Row) bool { return r.Key != key })
 }
 
-// Series returns the last written row of the queues, or the zero Row. Its Since is zero if the row cannot
-// show an unbroken series of scans: its run was refused, a restore has added a second row, or the clock
-// was set back.
-func (s Set) Series(queues string) Row {
+// LastRow returns the last written row of the queues, or the zero Row. Its Since is zero if the row cannot
+// show an unbroken series of scans: its run was refused, or a restore has added a second row.
+func (s Set) LastRow(queues string) Row {
 	last := s.lastWritten(func(r Row) bool { return r.Queues == queues })
 	isDuplicated := slices.ContainsFunc(s.Rows, func(r Row) bool { return r.Queues == queues && len(s.withKey(r.Key)) > 1 })
-	if isDuplicated || last.Written.After(s.Now) {
+	if isDuplicated {
 		last.Since = time.Time{}
 	}
 	return last
@@ -89,23 +90,40 @@ func (s Set) Series(queues string) Row {
 // LastScan returns the time of the last scan of any queues, or zero.
 func (s Set) LastScan() time.Time { return s.lastWritten(Row.Scans).Written }
 
+// lastWritten ignores rows from the future. If no run overwrites such a row, it would hide every later scan.
 func (s Set) lastWritten(matches func(Row) bool) (last Row) {
 	for _, r := range s.Rows {
-		if matches(r) && r.Written.After(last.Written) {
+		if matches(r) && !s.isFromFuture(r) && r.Written.After(last.Written) {
 			last = r
 		}
 	}
 	return last
 }
 
+func (s Set) isFromFuture(r Row) bool { return r.Written.After(s.Now) }
+
 // previousScan returns the time of the last scan of the queues. A refused run counts, because it renews.
+// If the queues have no accepted row, any queues count, because they may have changed during a pause.
 // It returns zero if all runs were refused: a trial is no schedule that could have paused.
+//
+// If the queues change and change back within seven days, a run can report a missed deadline once
+// although scans went on.
 func (s Set) previousScan(queues string) time.Time {
-	wasAccepted := slices.ContainsFunc(s.Rows, func(r Row) bool { return r.Queues == queues && r.Keep > 0 })
-	if !wasAccepted {
+	ofQueues := func(r Row) bool { return r.Queues == queues }
+	switch {
+	case s.hasAccepted(ofQueues):
+		return s.LastRow(queues).Written
+	case s.hasAccepted(Row.Scans):
+		return s.LastScan()
+	default:
 		return time.Time{}
 	}
-	return s.Series(queues).Written
+}
+
+// hasAccepted reports whether a run that was not refused has written a matching row.
+func (s Set) hasAccepted(matches func(Row) bool) bool {
+	accepted := s.lastWritten(func(r Row) bool { return matches(r) && r.Keep > 0 })
+	return !accepted.Written.IsZero()
 }
 
 // missedDeadline returns the deadline for a scan of the queues if it has passed, or else zero.
@@ -121,9 +139,6 @@ func (s Set) missedDeadline(rule Rule, queues string) time.Time {
 // pausedSince returns the previous scan if it is over LongPause ago, or else zero.
 func (s Set) pausedSince(queues string) time.Time {
 	previous := s.previousScan(queues)
-	if previous.IsZero() { // The queues may have changed during the pause.
-		previous = s.previousScan(s.lastWritten(Row.Scans).Queues)
-	}
 	if s.Now.Sub(previous) <= LongPause {
 		return time.Time{}
 	}
@@ -133,9 +148,9 @@ func (s Set) pausedSince(queues string) time.Time {
 // Write stores one row under a new ID. If Replaces is empty, the row is inserted.
 type Write struct{ ID, Replaces string }
 
-// Store returns the writes that make row the only one with its key. A duplicate is overwritten with an id
+// Writes returns the writes that make row the only one with its key. A duplicate is overwritten with an id
 // that binds nothing, because renewal must work without the DELETE privilege.
-func (s Set) Store(row Row) []Write {
+func (s Set) Writes(row Row) []Write {
 	existing := s.withKey(row.Key)
 	if len(existing) == 0 {
 		return []Write{{ID: row.NewID()}}

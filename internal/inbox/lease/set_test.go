@@ -48,7 +48,7 @@ func TestIDs_IsNeverNil(t *testing.T) {
 	must.EqualList(t, Set{Rows: []Row{{ID: "a"}, {ID: "b"}}}.IDs(), []string{"a", "b"})
 }
 
-func TestRecord_RefusedRunStoresOnlyItsQueues(t *testing.T) {
+func TestApply_RefusedRunStoresOnlyItsQueues(t *testing.T) {
 	rule := refused
 	rule.RequiredByMaxAge = 900 * hour
 	var tb table
@@ -58,7 +58,7 @@ func TestRecord_RefusedRunStoresOnlyItsQueues(t *testing.T) {
 	must.Equal(t, tb.LimitByKeep(), Limit{Before: at(96)})
 }
 
-func TestRecord_RunWithoutScanStoresOnlyKeep(t *testing.T) {
+func TestApply_RunWithoutScanStoresOnlyKeep(t *testing.T) {
 	var tb table
 	result := tb.run(withBroker, Scan{}, 0, 500)
 	must.Equal(t, result, Result{Row: Row{Key: Key{Queues: none, Keep: 60 * hour, Spacings: none}}})
@@ -66,7 +66,7 @@ func TestRecord_RunWithoutScanStoresOnlyKeep(t *testing.T) {
 	must.Equal(t, tb.limit(), at(440))
 }
 
-func TestRecord_ReportsPausesAndRestartsSince(t *testing.T) {
+func TestApply_ReportsPausesAndRestartsSince(t *testing.T) {
 	noDeadline, wider := withBroker, withBroker
 	noDeadline.MaxPause = 0
 	wider.Required = 70 * hour
@@ -87,13 +87,18 @@ func TestRecord_ReportsPausesAndRestartsSince(t *testing.T) {
 		"113 hours":                {[]step{first, {noDeadline, complete, 113}}, never, at(0), at(113)},
 		"another window":           {[]step{first, {wider, complete, 1}}, never, never, at(0)},
 		"another window, late":     {[]step{first, {wider, complete, 109}}, at(108), never, at(109)},
-		"other queues":             {[]step{first, {withBroker, otherQueues, 109}}, never, never, at(109)},
-		"other queues, long pause": {[]step{first, {withBroker, otherQueues, 113}}, never, at(0), at(113)},
+		"other queues":             {[]step{first, {withBroker, otherQueues, 108}}, never, never, at(108)},
+		"other queues, late":       {[]step{first, {withBroker, otherQueues, 109}}, at(108), never, at(109)},
+		"other queues, long pause": {[]step{first, {noDeadline, otherQueues, 113}}, never, at(0), at(113)},
 		"an unreadable message":    {[]step{first, {withBroker, unreadable, 1}}, never, never, at(0)},
 		"an unread source":         {[]step{first, {withBroker, unread, 1}}, never, never, at(1)},
 		"a late refused run":       {[]step{first, {refused, complete, 109}}, at(108), never, never},
 		"after a trial":            {[]step{{refused, complete, 0}, {withBroker, complete, 200}}, never, never, at(200)},
 		"after a refused run":      {[]step{first, {refused, complete, 100}, {withBroker, complete, 200}}, never, never, at(200)},
+		"a trial of other queues":  {[]step{{refused, otherQueues, 0}, {withBroker, complete, 200}}, never, never, at(200)},
+		"other queues, first refused": {
+			[]step{first, {refused, otherQueues, 1}, {withBroker, otherQueues, 110}}, at(109), never, at(110),
+		},
 		"a neighbor has scanned": {
 			[]step{first, {withBroker, otherQueues, 100}, {withBroker, complete, 109}}, at(108), never, at(109),
 		},
@@ -104,6 +109,23 @@ func TestRecord_ReportsPausesAndRestartsSince(t *testing.T) {
 		}
 		must.Equal(t, tb.last.MissedDeadline, test.missed, name, "deadline")
 		must.Equal(t, tb.last.PausedSince, test.paused, name, "pause")
-		must.Equal(t, tb.Series(tb.last.Row.Queues).Since, test.since, name, "since")
+		must.Equal(t, tb.LastRow(tb.last.Row.Queues).Since, test.since, name, "since")
 	}
+}
+
+func TestApply_IgnoresFutureRowWithAnotherKey(t *testing.T) {
+	var tb table
+	tb.run(Rule{Required: 70 * hour}, complete, 1000)
+	must.Equal(t, tb.run(withBroker, complete, 0, 1).Row.Since, at(0))
+	must.Equal(t, tb.LastScan(), at(1))
+	must.Equal(t, tb.run(withBroker, complete, 110).MissedDeadline, at(109))
+}
+
+func TestApply_OwnFutureRowRestartsMarksAndSince(t *testing.T) {
+	var tb table
+	tb.run(Rule{Required: 70 * hour}, complete, 0)
+	tb.run(withBroker, complete, 1, 49, 97)
+	result := tb.run(withBroker, complete, 2)
+	must.Equal(t, result.Row.Since, at(2))
+	must.Equal(t, result.Row.Cutoffs, [3]time.Time{never, never, at(-10)})
 }

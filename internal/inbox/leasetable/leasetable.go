@@ -27,6 +27,15 @@ var limits = postgres.Limits{StatementTimeout: 5 * time.Second, LockTimeout: 500
 // IsRecord is an SQL condition that excludes lease rows.
 const IsRecord = `"consumer" IS DISTINCT FROM '` + lease.TransportName + `'`
 
+// Changed is an SQL condition that is true if a row was added or written since the rows were read.
+// Its parameter, whose number replaces %d, is lease.Set.IDs. The caller fills in {table}.
+// PostgreSQL evaluates it once per statement.
+const Changed = `EXISTS (SELECT FROM {table} AS lease WHERE ` + isLease + ` AND ` + rowID + ` <> ALL ($%d::text[]))`
+
+// OneOf is an SQL condition that selects lease rows by message id. Its parameter, whose number
+// replaces %d, is the list of ids.
+const OneOf = isLease + ` AND ` + rowID + ` = ANY ($%d::text[])`
+
 // isLease is an SQL condition that selects lease rows.
 const isLease = `"consumer" = '` + lease.TransportName + `'`
 
@@ -37,7 +46,7 @@ const (
 	// selectClock also makes the following queries use an index, whatever the table's statistics say.
 	selectClock = `SELECT clock_timestamp() FROM set_config('enable_seqscan', 'off', true)`
 	selectRows  = `SELECT ` + rowID + `, "handled_at" FROM {table} WHERE ` + isLease + ` LIMIT $1`
-	// lockRows excludes other writers, so that two first runs do not both insert a row.
+	// lockRows excludes other runs, so that two first runs do not both insert a row.
 	lockRows  = `SELECT pg_advisory_xact_lock(hashtextextended('` + lease.TransportName + `' || $1::text, 0))`
 	insertRow = `
 INSERT INTO {table} ("consumer", "message_id", "handled_at")
@@ -70,17 +79,6 @@ func New(c dbschema.Contract, o dbschema.Observed) Table {
 func (t Table) sql(statement string) string {
 	return t.names.Replace(strings.ReplaceAll(statement, "{now}", t.now))
 }
-
-// Changed returns an SQL condition that is true if a row was added or written since the rows were read.
-// Its parameter, whose number replaces %d, is lease.Set.IDs. The caller fills in {table}.
-// PostgreSQL evaluates it once per statement.
-func (t Table) Changed() string {
-	return `EXISTS (SELECT FROM {table} AS lease WHERE ` + isLease + ` AND ` + rowID + ` <> ALL ($%d::text[]))`
-}
-
-// OneOf returns an SQL condition that selects lease rows by message id. Its parameter, whose number
-// replaces %d, is the list of ids.
-func (t Table) OneOf() string { return isLease + ` AND ` + rowID + ` = ANY ($%d::text[])` }
 
 // Read returns all lease rows. It needs SELECT, and fails if there are more than MaxRows.
 func (t Table) Read(ctx context.Context, db postgres.Beginner) (set lease.Set, err error) {
@@ -132,8 +130,8 @@ func (t Table) Record(ctx context.Context, db postgres.Beginner, rule lease.Rule
 		if txErr != nil {
 			return txErr
 		}
-		result = set.Record(rule, scan)
-		return t.write(ctx, tx, set.Store(result.Row))
+		result = set.Apply(rule, scan)
+		return t.write(ctx, tx, set.Writes(result.Row))
 	})
 	return result, t.explain(err)
 }

@@ -124,7 +124,7 @@ func TestRecord_OverwritesRestoredRow(t *testing.T) {
 func TestChanged_DetectsEveryWrite(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, plainTable)
-	changed := f.table.sql("SELECT " + fmt.Sprintf(f.table.Changed(), 1))
+	changed := f.table.sql("SELECT " + fmt.Sprintf(Changed, 1))
 	for _, write := range []string{"insert", "update"} {
 		known := f.read().IDs()
 		must.Equal(t, pgtest.Value[bool](t, f.conn, changed, known), false, "before the", write)
@@ -144,19 +144,19 @@ func TestRead_FailsWithTooManyRows(t *testing.T) {
 }
 
 // Only the first run finds no mark. Without the lock, a run would insert a second row or update a replaced one.
-func TestRecord_SerializesWriters(t *testing.T) {
+func TestRecord_SerializesRuns(t *testing.T) {
 	t.Parallel()
-	const writers, scansEach = 4, 10
+	const runners, scansEach = 4, 10
 	f := newFixture(t, plainTable)
 	var firstRuns atomic.Int32
 	var group sync.WaitGroup
-	for range writers {
-		writer := f
-		writer.conn = pgtest.Connect(t, f.url)
-		pgtest.Execute(t, writer.conn, "SET default_transaction_isolation = 'repeatable read'")
+	for range runners {
+		runner := f
+		runner.conn = pgtest.Connect(t, f.url)
+		pgtest.Execute(t, runner.conn, "SET default_transaction_isolation = 'repeatable read'")
 		group.Go(func() {
 			for done := 0; done < scansEach; {
-				result, err := writer.record(week)
+				result, err := runner.record(week)
 				if err == nil {
 					done++
 					if !result.Continued {

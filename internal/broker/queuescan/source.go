@@ -1,4 +1,4 @@
-package dsn
+package queuescan
 
 import "strings"
 
@@ -6,7 +6,7 @@ import "strings"
 const serverSeparator = " at "
 
 // Source identifies a table or stream that holds waiting messages. It never contains credentials.
-// Reports, the status and leases use its text form, NAME or "NAME at SERVER".
+// Reports and the status use its text form, NAME or "NAME at SERVER".
 type Source struct {
 	// Name is SCHEMA.TABLE for a Doctrine table, and "stream KEY" for a Redis stream.
 	Name string
@@ -21,8 +21,7 @@ func ParseSource(text string) Source {
 	return Source{Name: name, Server: server}
 }
 
-// InInboxDatabase reports whether the source is a table of the inbox's database. Only such a source
-// means the same to every writer of a lease: a host name can mean another server in another cluster.
+// InInboxDatabase reports whether the source is a table of the inbox's database.
 func (s Source) InInboxDatabase() bool { return s.Server == "" }
 
 // IsStream reports whether the source is a Redis stream.

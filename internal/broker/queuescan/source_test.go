@@ -1,4 +1,4 @@
-package dsn
+package queuescan
 
 import (
 	"encoding/json"
