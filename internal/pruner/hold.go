@@ -56,7 +56,8 @@ func (r *run) explainLimit(limit lease.Limit) {
 		r.report.note("some expired records are on hold until a run after %s, because a message that no scan has seen may need them",
 			instant(r.report.HoldUntil))
 		if !r.recorded.Continued {
-			r.report.note("this wait starts with the first scan, and again whenever the window or the set of queue tables changes")
+			r.report.note("this wait starts with the first scan, and again after a restore, an unreadable message, " +
+				"or a change of the window or of the queue tables")
 		}
 	}
 }
@@ -70,7 +71,7 @@ func (r *run) reportLockedOut(ctx context.Context) error {
 	oldest, err := r.oldestCovered(ctx, minTimestamp)
 	if err == nil && oldest != nil && r.cutoff.Sub(*oldest) > lastingAfter {
 		r.report.LastingHold = true
-		r.report.note("records that expired over 7 days ago remain. If this persists, find the holder of the advisory lock in pg_locks")
+		r.advice = "records that expired over 7 days ago remain. If this persists, find that run's advisory lock in pg_locks"
 	}
 	return err
 }

@@ -266,7 +266,8 @@ func (r *Renewal) unreadableAdvice(transport string) string {
 		return "If that is a work queue, set queue.name on each failure transport and outbox; otherwise run inbox audit --list"
 	case slices.Contains(r.FailureQueues, transport):
 		return fmt.Sprintf("Check in the application's data whether its work was done, then retry or remove the message. "+
-			"Or declare a redelivery.maxAge for transport %q that covers the message; after that age, its record can be deleted", transport)
+			"Or declare a redelivery.maxAge for transport %q that exceeds the age of the message, and that "+
+			"spec.retention.period covers; after that age, its record can be deleted", transport)
 	default:
 		return "If that is an outbox, let the relay publish the message; otherwise run inbox audit --list"
 	}
