@@ -128,10 +128,15 @@ func raiseAdvice(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requi
 	if retention.Period != nil && !redelivery.Protects(retention.Period.Duration.Duration, requirement, margin) {
 		fields += " and spec.retention.period"
 	}
-	// With only the required retention, no scan could be in time.
-	advised := max(required, redelivery.RoundUp(leastApplicationPeriod(spec)))
+	advised := AdvisedApplicationPeriod(spec, required)
 	return fmt.Sprintf("Raise Symfony's inbox.retention to %d seconds, then set %s to %s.",
 		int64(advised/time.Second), fields, display.Duration(advised))
+}
+
+// AdvisedApplicationPeriod returns the inbox.retention to recommend for a required retention. It can be
+// longer, because with only the required retention no scheduled scan could be in time.
+func AdvisedApplicationPeriod(spec *v1alpha1.MessagingInboxSpec, required time.Duration) time.Duration {
+	return max(required, redelivery.RoundUp(leastApplicationPeriod(spec)))
 }
 
 // shortWindowNote describes the first declared window that is shorter than the transport's

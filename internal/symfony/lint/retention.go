@@ -39,7 +39,7 @@ var retentionTooShort = &Rule{
 			requirement := policy.Requirement(spec.MessagingInboxSpec)
 			for _, t := range s.covered {
 				if t.Inbox == spec.inbox {
-					checkRetention(t, requirement, spec.Retention.GetMarginPercent(), report)
+					checkRetention(t, spec.MessagingInboxSpec, requirement, report)
 				}
 			}
 		}
@@ -49,16 +49,17 @@ var retentionTooShort = &Rule{
 // checkRetention reports an inbox.retention of t that is too short. requirement covers all transports
 // of the table and not only t, because the operator compares it with the shortest retention among
 // them. If the requirement is unbounded, no value is recommended.
-func checkRetention(t *messenger.Transport, requirement redelivery.Requirement, margin int64, report reporter) {
+func checkRetention(t *messenger.Transport, spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement, report reporter) {
 	configured, known := importer.RetentionOf(t)
 	if !known {
 		return
 	}
 	retention := configured.Duration
-	switch needed, bounded := requirement.Recommended(margin, retention); {
+	switch needed, bounded := requirement.Recommended(spec.Retention.GetMarginPercent(), retention); {
 	case bounded && needed > retention:
+		advised := policy.AdvisedApplicationPeriod(spec, needed)
 		report(configured.Value.At, "%q keeps records for %s, but needs retention: %d (%s) or more",
-			t.Name, display.Duration(retention), needed/time.Second, display.Duration(needed))
+			t.Name, display.Duration(retention), advised/time.Second, display.Duration(advised))
 	case !bounded && knownPart(requirement) > retention:
 		report(configured.Value.At, "%q keeps records for %s, which is less than even the known part of the window",
 			t.Name, display.Duration(retention))
