@@ -230,7 +230,7 @@ func TestPrune_RenewsWhileDatabaseForbidsDeletion(t *testing.T) {
 	}{
 		"ALTER TABLE messenger_inbox ADD payload jsonb": {exitRefused, 1, `column "payload"`},
 		"ALTER TABLE messenger_inbox ADD tenant serial; ALTER TABLE messenger_inbox ALTER tenant DROP DEFAULT": {
-			exitFailure, 1, "tenant",
+			exitFailure, 1, `requires a value for "tenant"`,
 		},
 		"REVOKE DELETE ON messenger_inbox FROM {role}":                    {exitRefused, 1, "GRANT DELETE"},
 		"REVOKE INSERT ON messenger_inbox FROM {role}":                    {exitFailure, 1, "GRANT INSERT"},
@@ -244,6 +244,14 @@ func TestPrune_RenewsWhileDatabaseForbidsDeletion(t *testing.T) {
 			mustHaveRecords(t, url, 1000, want.renewed)
 		})
 	}
+}
+
+func TestPrune_NamesColumnThatRejectsLeaseRowOnce(t *testing.T) {
+	t.Parallel()
+	url, file := newApplication(t), writeManifest(t, withFailureQueue(inInboxDatabase))
+	pgtest.ExecuteAt(t, url, "ALTER TABLE messenger_inbox ADD tenant serial", "ALTER TABLE messenger_inbox ALTER tenant DROP DEFAULT")
+	out := finish(t, command(url, "prune", "-f", file), nil).must(t, exitFailure)
+	must.Equal(t, strings.Count(out.stdout+out.stderr, `null value in column "tenant"`), 1, out.stderr)
 }
 
 func TestPrune_FindsTableWithoutDeclaredQueue(t *testing.T) {

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/inbox/leasetable"
+	"github.com/messaginginbox/operator/internal/postgres"
 )
 
 // errLeasesChanged reports that a DELETE was blocked by a lease row that the run has not read.
@@ -38,6 +40,16 @@ func (r *run) recordScan(ctx context.Context, scan lease.Scan) error {
 		r.recorded, err = r.table.leases.Record(request, r.conn, r.options.rule(), scan)
 		return err
 	})
+}
+
+// explainRejectedRow reports why the table forbids deletion, if err says that it rejected the lease row.
+// The same defect, such as an extra column, is the likely cause of both.
+func (r *run) explainRejectedRow(err error) {
+	rejected := postgres.Classify(err).Reason == errclass.ReasonSchemaMismatch
+	refused, found := errors.AsType[*refusal](r.table.deletionRefusal)
+	if rejected && found {
+		r.advice = refused.message
+	}
 }
 
 // readLeases reads the lease rows. It passes their ids to the deleter, whose DELETE removes nothing once

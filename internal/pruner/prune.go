@@ -64,7 +64,7 @@ type run struct {
 	recorded lease.Result // the row that the run has written
 	leases   lease.Set    // the lease rows as last read
 	replicas replicaMonitor
-	advice   string // ends the report's message, because it ends with a statement to copy
+	advice   string // ends the report's message, because it can end with a statement to copy
 	report   Report
 }
 
@@ -95,6 +95,7 @@ func (r *run) prune(ctx context.Context) (err error) {
 		err = r.recordScan(ctx, lease.Scan{})
 	}
 	if err != nil {
+		r.explainRejectedRow(err)
 		return err
 	}
 	if r.options.RenewOnly {

@@ -329,7 +329,8 @@ func (n *renewer) store(ctx context.Context) error {
 	if err == nil {
 		n.report.Scan.StartedAt = n.start.UTC()
 	} else {
-		n.report.Scan = n.scanReport(scanFailed, "the lease row cannot be written: "+postgres.Classify(err).Message)
+		// The error ends the run, so the run's message gives the cause.
+		n.report.Scan = n.scanReport(scanFailed, "the lease row cannot be written")
 	}
 	n.report.Scan.MissedDeadline = n.recorded.MissedDeadline
 	n.report.Scan.PausedSince = n.recorded.PausedSince

@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/postgres"
@@ -165,6 +166,7 @@ func (t Table) write(ctx context.Context, tx pgx.Tx, writes []lease.Write) error
 // SQLSTATE codes of a rejected row.
 const (
 	integrityViolationClass = "23"
+	notNullViolation        = "23502"
 	checkViolation          = "23514" // also for a row that matches no partition
 )
 
@@ -174,6 +176,9 @@ func (t Table) explain(err error) error {
 	switch {
 	case !fromServer || !strings.HasPrefix(rejection.Code, integrityViolationClass):
 		return err
+	case rejection.Code == notNullViolation: // The server's primary message names the column, and quotes no row.
+		return mismatch("%s rejects the lease row (%s): give that column a default",
+			t.name, display.Printable(rejection.Message))
 	case rejection.Code == checkViolation && rejection.ConstraintName == "":
 		return mismatch("%s has no partition for the transport %s: create a partition FOR VALUES IN ('%[2]s')",
 			t.name, lease.TransportName)
