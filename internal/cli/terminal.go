@@ -72,7 +72,7 @@ func (s stream) clean(text string) string {
 var copyable = regexp.MustCompile(strings.Join([]string{
 	`(?m)^(run: |  kubectl |  INBOX_\w+=).*`,
 	`kubectl inbox acknowledge -n \S+ \S+ \S+`,
-	`(kubectl )?inbox [a-z-]+( \S+)? -[fn] \S+`,
+	`(kubectl )?inbox [a-z-]+( \S+)? -[fn] \S+( --[a-z][a-z-]*)*`,
 	`inbox (audit|check|drill|grants|import|lint|migrate|prune|window)( --?[a-z][a-z-]*)*`,
 	`--ignore \S+`,
 	`(php )?bin/console \w+:\S+( messenger| doctrine)?( --\S+)*`,
