@@ -76,8 +76,8 @@ func TestCheck_AgreesWithPruneOnUpdatePrivilege(t *testing.T) {
 	role := pgtest.NewRole(t, target, `GRANT SELECT, INSERT, DELETE ON messenger_inbox TO {role}`)
 	file := writeManifest(t, "discardsFailedMessages: true, transports: [{name: orders, type: doctrine}]")
 	run := func(name string) outcome { return finish(t, command(role.URL, name, "-f", file), nil) }
-	run("check").must(t, exitDone)
-	run("prune").must(t, exitDone)
+	run("check").must(t, exitFailure, "PermissionDenied", "UPDATE")
+	run("prune").must(t, exitRefused, "PermissionDenied", "UPDATE")
 
 	pgtest.ExecuteAt(t, target, symfony.MessagesTable, role.In(`GRANT SELECT ON messenger_messages TO {role}`))
 	run("check").must(t, exitFailure, "PermissionDenied", "UPDATE")

@@ -172,8 +172,8 @@ func TestStatus_OneAndAllNamespaces(t *testing.T) {
 		"RetentionSafe: Set spec.retention.period to 402h or more.\n")
 	all := runPlugin(t, "status", "-A").must(t, exitDone)
 	for _, line := range [][]string{
-		{here, "orders", "-", "Ready"},
-		{there, "newsletter", "-", "Not", "ready", "(TooShort)"},
+		{here, "orders", "Ready"},
+		{there, "newsletter", "Not", "ready", "(TooShort)"},
 	} {
 		if !slices.ContainsFunc(strings.Split(all.stdout, "\n"), func(shown string) bool {
 			return strings.HasPrefix(strings.Join(strings.Fields(shown), " "), strings.Join(line, " "))

@@ -177,7 +177,7 @@ func TestImport_AcceptsAnyRetriesOfScannedFailureTransport(t *testing.T) {
 		must.Contain(t, text, want)
 		must.Equal(t, strings.Contains(text, "TODO") || strings.Contains(result.Messages(), "max_retries"), false, text)
 		required, _ := policy.Requirement(result.Spec).Recommended(10, 0)
-		must.Equal(t, required, 47*time.Hour, strategy)
+		must.Equal(t, required, 56*time.Hour, strategy)
 		inbox := must.Get(manifest.Parse("m", []byte(text))).Or(t)[0]
 		must.EqualList(t, must.Get(Compare(config, inbox)).Or(t), nil, strategy)
 	}
@@ -224,7 +224,7 @@ func TestImport_OffersPeriodOnlyAsComment(t *testing.T) {
 	)
 	for name, test := range map[string]struct{ settings, failed, want string }{
 		"a year":               {year, scanned, "30d"},
-		"long window":          {year + slow, scanned, "46d"},
+		"long window":          {year + slow, scanned, "47d"},
 		"just below default":   {"inbox: {retention: 2613601}", scanned, "30d"},
 		"equal to default":     {"inbox: {retention: 2613600}", scanned, ""}, // 30 days and 6 hours
 		"window above default": {"inbox: {retention: 3888000}" + slow, scanned, ""},
