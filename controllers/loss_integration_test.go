@@ -23,7 +23,7 @@ const steadySpec = "retention: {period: 30h}\n  pruning: {schedule: '@yearly'}\n
 
 // tableOwners maps each creator of the table to extra spec fields. Doctrine creates only Symfony's
 // own index.
-var tableOwners = map[string]string{"the operator's table": "", "Doctrine's table": "\n  schema: {policy: Verify}"}
+var tableOwners = map[string]string{"the operator's table": "", "Doctrine's table": "\n  migration: {policy: Verify}"}
 
 // newOwned creates a resource whose table is created by the operator or Doctrine, depending on spec.
 func newOwned(t *testing.T, spec string) *harness {
@@ -115,7 +115,7 @@ func TestLoss_BlocksTableRecreation(t *testing.T) {
 	t.Parallel()
 	for name, spec := range map[string]string{
 		"policy Apply":                  steadySpec,
-		"policy Plan, approved earlier": steadySpec + "\n  schema: {policy: Plan}",
+		"policy Plan, approved earlier": steadySpec + "\n  migration: {policy: Plan}",
 	} {
 		t.Run(name, func(t *testing.T) {
 			var s *harness
@@ -123,7 +123,7 @@ func TestLoss_BlocksTableRecreation(t *testing.T) {
 				s = newHarness(t, spec)
 				s.step(t)
 				digest := s.inbox.Status.Schema.Plan.Digest
-				change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Schema.ApprovedPlan = digest })
+				change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Migration.ApprovedPlan = digest })
 				s.step(t)
 				pgtest.ExecuteAt(t, s.target(t), steadyRecords)
 				s.stepUntil(t, func() bool { return s.inbox.Status.Table.Rows == 181 })
@@ -206,7 +206,7 @@ func TestLoss_IgnoresHiddenRecords(t *testing.T) {
 
 func TestLoss_ReportsNoDetectionWithoutIndex(t *testing.T) {
 	t.Parallel()
-	s := newHarness(t, "schema: {policy: Verify}\n  retention: {period: 30h}\n  pruning: {schedule: '@yearly'}")
+	s := newHarness(t, "migration: {policy: Verify}\n  retention: {period: 30h}\n  pruning: {schedule: '@yearly'}")
 	pgtest.ExecuteAt(t, s.target(t),
 		"CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), "+
 			"handled_at timestamp NOT NULL, PRIMARY KEY (consumer, message_id))")

@@ -25,20 +25,20 @@ import (
 func TestSchema_PlanRequiresMatchingApproval(t *testing.T) {
 	t.Parallel()
 	target := pgtest.Shared(t).NewDatabase(t)
-	inbox := createManaged(t, target, "schema: {policy: Plan}")
+	inbox := createManaged(t, target, "migration: {policy: Plan}")
 
 	waiting := awaitParity(t, inbox, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonApprovalRequired)
 	plan := waiting.Status.Schema.Plan
-	mustMention(t, waiting, v1alpha1.ConditionSchemaReady, "spec.schema.approvedPlan: "+plan.Digest)
+	mustMention(t, waiting, v1alpha1.ConditionSchemaReady, "spec.migration.approvedPlan: "+plan.Digest)
 	must.Contain(t, plan.Steps[0].SQL, "CREATE TABLE")
 	change(t, inbox, func(spec *v1alpha1.MessagingInboxSpec) {
-		spec.Schema.ApprovedPlan = "sha256:" + strings.Repeat("0", 64)
+		spec.Migration.ApprovedPlan = "sha256:" + strings.Repeat("0", 64)
 	})
 	awaitParity(t, inbox, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonApprovalRequired)
 	if tables := pgtest.ValueAt[int64](t, target, "SELECT count(*) FROM pg_tables WHERE schemaname = 'public'"); tables != 0 {
 		t.Fatalf("%d tables were created without approval", tables)
 	}
-	change(t, inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Schema.ApprovedPlan = plan.Digest })
+	change(t, inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Migration.ApprovedPlan = plan.Digest })
 	if ready := awaitReadyParity(t, inbox); ready.Status.Schema.Plan != nil {
 		t.Errorf("the plan was not cleared: %+v", ready.Status.Schema.Plan)
 	}
@@ -47,7 +47,7 @@ func TestSchema_PlanRequiresMatchingApproval(t *testing.T) {
 func TestSchema_VerifyDoesNotMigrate(t *testing.T) {
 	t.Parallel()
 	target := pgtest.Shared(t).NewDatabase(t)
-	inbox := createManaged(t, target, "schema: {policy: Verify}")
+	inbox := createManaged(t, target, "migration: {policy: Verify}")
 
 	awaitParity(t, inbox, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonTableMissing, "Verify",
 		"migration", `in database "`+path.Base(must.Get(url.Parse(target)).Or(t).Path)+`"`)

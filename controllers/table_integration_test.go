@@ -102,7 +102,7 @@ func (c *countedWrites) Status() client.SubResourceWriter {
 func TestTable_IdleCausesNoWrites(t *testing.T) {
 	t.Parallel()
 	s := newHarness(t,
-		"schema: {policy: Verify}\n  pruning: {suspend: true}\n  retention: {period: 336h}\n"+
+		"migration: {policy: Verify}\n  pruning: {suspend: true}\n  retention: {period: 336h}\n"+
 			"  transports: [{name: orders, type: amqp}, {name: quiet, type: amqp}]")
 	pgtest.ExecuteAt(t, s.target(t), "CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), "+
 		"handled_at timestamp NOT NULL, PRIMARY KEY (consumer, message_id))",
@@ -155,7 +155,7 @@ func TestMetrics_FollowResourceLifecycle(t *testing.T) {
 // known to be broken.
 func TestMetrics_DistinguishDeniedFromBrokenTable(t *testing.T) {
 	t.Parallel()
-	s := newHarness(t, "schema: {policy: Verify}")
+	s := newHarness(t, "migration: {policy: Verify}")
 	target := s.target(t)
 	pgtest.ExecuteAt(t, target, doctrineTable)
 	role := pgtest.NewRole(t, target, "GRANT SELECT, INSERT, UPDATE, DELETE ON messenger_inbox TO {role}")

@@ -110,27 +110,27 @@ type TableSpec struct {
 	Owner Identifier `json:"owner,omitempty"`
 }
 
-// SchemaPolicy controls whether and when the operator migrates the table.
+// MigrationPolicy controls whether and when the operator migrates the table.
 //
 // +kubebuilder:validation:Enum=Apply;Plan;Verify
-type SchemaPolicy string
+type MigrationPolicy string
 
 const (
-	// SchemaPolicyApply lets the operator apply its additive plan immediately.
-	SchemaPolicyApply SchemaPolicy = "Apply"
-	// SchemaPolicyPlan makes the operator wait until approvedPlan equals the plan's digest.
-	SchemaPolicyPlan SchemaPolicy = "Plan"
-	// SchemaPolicyVerify leaves the schema to the application's own migrations.
-	SchemaPolicyVerify SchemaPolicy = "Verify"
+	// MigrationPolicyApply lets the operator apply its additive plan immediately.
+	MigrationPolicyApply MigrationPolicy = "Apply"
+	// MigrationPolicyPlan makes the operator wait until approvedPlan equals the plan's digest.
+	MigrationPolicyPlan MigrationPolicy = "Plan"
+	// MigrationPolicyVerify leaves the schema to the application's own migrations.
+	MigrationPolicyVerify MigrationPolicy = "Verify"
 )
 
-// SchemaSpec configures the table's migrations.
-type SchemaSpec struct {
+// MigrationSpec configures the table's migrations.
+type MigrationSpec struct {
 	// policy is Apply (the operator applies its additive plan), Plan (it waits for
 	// approvedPlan) or Verify (the application's migrations own the table). Default: Apply.
 	// +optional
 	// +default="Apply"
-	Policy SchemaPolicy `json:"policy,omitempty"`
+	Policy MigrationPolicy `json:"policy,omitempty"`
 	// approvedPlan is the digest of the plan that may be applied under policy Plan: the
 	// value of status.schema.plan.digest.
 	// +optional

@@ -73,10 +73,10 @@ type MessagingInboxSpec struct {
 	// +default={}
 	Table TableSpec `json:"table,omitzero"`
 
-	// schema configures the table's migrations.
+	// migration configures the table's migrations.
 	// +optional
 	// +default={}
-	Schema SchemaSpec `json:"schema,omitzero"`
+	Migration MigrationSpec `json:"migration,omitzero"`
 
 	// retention configures how long records are kept. Its applicationPeriod is required.
 	// +optional

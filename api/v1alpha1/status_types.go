@@ -124,7 +124,7 @@ type SchemaStatus struct {
 
 // PlanStatus lists the pending migration steps.
 type PlanStatus struct {
-	// digest of the steps, for spec.schema.approvedPlan.
+	// digest of the steps, for spec.migration.approvedPlan.
 	Digest string `json:"digest"`
 	// steps in the order in which they are applied.
 	// +listType=atomic

@@ -12,7 +12,7 @@ spec:
   database:
     secretRef:
       name: shop-database
-  schema:
+  migration:
     # The operator creates the table. Set Verify if a Doctrine migration creates it (docs/guides/database.md).
     policy: Apply
   retention:

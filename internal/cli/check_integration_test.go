@@ -114,7 +114,7 @@ func TestCheck_FailsWithoutIndexUnlessItWillBeBuilt(t *testing.T) {
 	pgtest.ExecuteAt(t, target, `DO $$BEGIN EXECUTE 'DROP INDEX ' || (SELECT indexrelid::regclass::text FROM pg_index
 		WHERE indrelid = 'messenger_inbox'::regclass AND NOT indisprimary); END$$`)
 	runCheck(t, target).must(t, exitDone, "has no index", "run inbox migrate")
-	file := writeManifest(t, withFailureQueue(inInboxDatabase)+"schema: {policy: Verify}")
+	file := writeManifest(t, withFailureQueue(inInboxDatabase)+"migration: {policy: Verify}")
 	finish(t, command(target, "check", "-f", file), nil).must(t, exitFailure, "CREATE INDEX CONCURRENTLY", "would not be pruned")
 	finish(t, command(target, "prune", "-f", file), nil).must(t, exitRefused, "CREATE INDEX CONCURRENTLY")
 	mustHaveRecords(t, target, 1000, 1)

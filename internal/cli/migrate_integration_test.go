@@ -19,7 +19,7 @@ import (
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
-func TestMigrate_FollowsSchemaPolicy(t *testing.T) {
+func TestMigrate_FollowsMigrationPolicy(t *testing.T) {
 	t.Parallel()
 	url := pgtest.Shared(t).NewDatabase(t)
 	migrate := func(spec string, flags ...string) outcome {
@@ -28,10 +28,10 @@ func TestMigrate_FollowsSchemaPolicy(t *testing.T) {
 	plan := decode[runner.SchemaReport](t,
 		migrate("", "--dry-run", "-o", "json").must(t, exitDone, "CREATE TABLE").stdout).PendingPlan
 	migrate("suspend: true").must(t, exitRefused, "spec.suspend")
-	migrate("schema: {policy: Plan}").must(t, exitRefused, "CREATE TABLE", "spec.schema.approvedPlan", plan)
+	migrate("migration: {policy: Plan}").must(t, exitRefused, "CREATE TABLE", "spec.migration.approvedPlan", plan)
 	must.Equal(t, pgtest.ValueAt[bool](t, url, "SELECT to_regclass('messenger_inbox') IS NULL"), true, "table is missing")
 
-	migrate("schema: {policy: Plan, approvedPlan: '"+plan+"'}").must(t, exitDone, "Applied plan "+plan, "up to date")
+	migrate("migration: {policy: Plan, approvedPlan: '"+plan+"'}").must(t, exitDone, "Applied plan "+plan, "up to date")
 	must.Equal(t, migrate("").must(t, exitDone).stdout, "The table is up to date.\n")
 	migrate("table: {name: other}").must(t, exitDone, "Applied plan")
 

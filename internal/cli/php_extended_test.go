@@ -15,7 +15,7 @@ import (
 )
 
 // phpShopSpec declares the shop on RabbitMQ. The application creates the inbox table.
-const phpShopSpec = `schema: {policy: Verify}, retention: {applicationPeriod: 168h},
+const phpShopSpec = `migration: {policy: Verify}, retention: {applicationPeriod: 168h},
 	transports: [{name: orders, type: amqp, failureTransport: failed}, {name: failed, type: doctrine, inbox: false}]`
 
 // Two shops get the same traffic for ten simulated days, and only one has a daily inbox prune.

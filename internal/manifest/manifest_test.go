@@ -37,8 +37,8 @@ func TestParse_AppliesDefaults(t *testing.T) {
 	if spec.Retention.Period != nil || *spec.Retention.MarginPercent != 10 {
 		t.Errorf("retention = %+v", spec.Retention)
 	}
-	if spec.Schema.Policy != v1alpha1.SchemaPolicyApply || spec.Suspend {
-		t.Errorf("schema = %+v, suspend = %t", spec.Schema, spec.Suspend)
+	if spec.Migration.Policy != v1alpha1.MigrationPolicyApply || spec.Suspend {
+		t.Errorf("schema = %+v, suspend = %t", spec.Migration, spec.Suspend)
 	}
 	must.Equal(t, *spec.Redelivery.MaxDowntime, hours(24), "maxDowntime")
 	must.Equal(t, spec.Redelivery.LostAcks, 1, "lostAcks")
@@ -273,7 +273,7 @@ func TestParse_RejectsInvalidManifests(t *testing.T) {
 			oneTransport + "  table: {timeZone: UTC}", "spec.table.timeZone: Forbidden: unknown field",
 		},
 		"invalid plan digest": {
-			oneTransport + "  schema: {approvedPlan: latest}", "spec.schema.approvedPlan",
+			oneTransport + "  migration: {approvedPlan: latest}", "spec.migration.approvedPlan",
 		},
 		"unknown field": {
 			oneTransport + "  retention: {days: 7}", "spec.retention.days: Forbidden: unknown field",

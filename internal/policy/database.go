@@ -99,7 +99,7 @@ func (e *evaluation) schemaReady() metav1.Condition {
 func (e *evaluation) awaitsMigration() bool { return e.facts.Standalone && e.mayMigrate() }
 
 func awaitsApproval(spec *v1alpha1.MessagingInboxSpec, plan *v1alpha1.PlanStatus) bool {
-	return spec.Schema.Policy == v1alpha1.SchemaPolicyPlan && plan != nil && spec.Schema.ApprovedPlan != plan.Digest
+	return spec.Migration.Policy == v1alpha1.MigrationPolicyPlan && plan != nil && spec.Migration.ApprovedPlan != plan.Digest
 }
 
 // describeSchema returns the first violation, or else every advisory, and the state of the plan.
@@ -118,15 +118,15 @@ func (e *evaluation) planAdvice() string {
 		return ""
 	case schema.Building != "":
 		return schema.Building
-	case spec.Schema.Policy == v1alpha1.SchemaPolicyVerify:
-		return "spec.schema.policy is Verify, so the table is only verified. " +
+	case spec.Migration.Policy == v1alpha1.MigrationPolicyVerify:
+		return "spec.migration.policy is Verify, so the table is only verified. " +
 			"Create or change it with a migration of your application. " + advice.findPlanSQL
 	case spec.Suspend:
 		return "Set spec.suspend to false to apply " + advice.planSQL + "."
 	case schema.ApplyFailure != nil:
 		return "The migration failed: " + schema.ApplyFailure.Message
 	case awaitsApproval(spec, plan):
-		return "Review " + advice.planSQL + " and set spec.schema.approvedPlan: " + plan.Digest
+		return "Review " + advice.planSQL + " and set spec.migration.approvedPlan: " + plan.Digest
 	default:
 		return advice.applyPlan
 	}

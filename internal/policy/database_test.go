@@ -74,7 +74,7 @@ func TestSchemaReady_ReportsFindingAndPlan(t *testing.T) {
 	}
 	check := Facts{Standalone: true, Database: DatabaseFacts{Inspected: true, Schema: missing}}
 	must.Equal(t, schemaReady("", check).Reason, v1alpha1.ReasonPending, "a check of a plan that will be applied")
-	must.Equal(t, schemaReady("schema: {policy: Verify}\n  ", check).Reason, v1alpha1.ReasonTableMissing, "a check under policy Verify")
+	must.Equal(t, schemaReady("migration: {policy: Verify}\n  ", check).Reason, v1alpha1.ReasonTableMissing, "a check under policy Verify")
 }
 
 func TestUpdateSchema_KeepsLastTableUntilAnotherIsInspected(t *testing.T) {

@@ -79,10 +79,10 @@ func PermitsPlan(spec *v1alpha1.MessagingInboxSpec, plan *v1alpha1.PlanStatus) b
 	if spec.Suspend || plan == nil {
 		return false
 	}
-	if spec.Schema.Policy == v1alpha1.SchemaPolicyPlan {
-		return spec.Schema.ApprovedPlan == plan.Digest
+	if spec.Migration.Policy == v1alpha1.MigrationPolicyPlan {
+		return spec.Migration.ApprovedPlan == plan.Digest
 	}
-	return spec.Schema.Policy == v1alpha1.SchemaPolicyApply
+	return spec.Migration.Policy == v1alpha1.MigrationPolicyApply
 }
 
 // failingGate returns the first deletion gate that is not True, or nil.

@@ -153,13 +153,19 @@ func TestEvaluate_MigratesOnlyAsTheSpecPermits(t *testing.T) {
 		edit func(*world)
 		want bool
 	}{
-		"Apply":         {func(*world) {}, true},
-		"no plan":       {func(w *world) { w.facts.Database.Schema.Plan = nil }, false},
-		"suspended":     {func(w *world) { w.inbox.Spec.Suspend = true }, false},
-		"Verify":        {func(w *world) { w.inbox.Spec.Schema = v1alpha1.SchemaSpec{Policy: "Verify", ApprovedPlan: "sha256:1"} }, false},
-		"approved plan": {func(w *world) { w.inbox.Spec.Schema = v1alpha1.SchemaSpec{Policy: "Plan", ApprovedPlan: "sha256:1"} }, true},
-		"another plan":  {func(w *world) { w.inbox.Spec.Schema = v1alpha1.SchemaSpec{Policy: "Plan", ApprovedPlan: "sha256:2"} }, false},
-		"failure":       {func(w *world) { w.facts.Database.Schema.Failure = &errclass.Failure{} }, false},
+		"Apply":     {func(*world) {}, true},
+		"no plan":   {func(w *world) { w.facts.Database.Schema.Plan = nil }, false},
+		"suspended": {func(w *world) { w.inbox.Spec.Suspend = true }, false},
+		"Verify": {func(w *world) {
+			w.inbox.Spec.Migration = v1alpha1.MigrationSpec{Policy: "Verify", ApprovedPlan: "sha256:1"}
+		}, false},
+		"approved plan": {func(w *world) {
+			w.inbox.Spec.Migration = v1alpha1.MigrationSpec{Policy: "Plan", ApprovedPlan: "sha256:1"}
+		}, true},
+		"another plan": {func(w *world) {
+			w.inbox.Spec.Migration = v1alpha1.MigrationSpec{Policy: "Plan", ApprovedPlan: "sha256:2"}
+		}, false},
+		"failure": {func(w *world) { w.facts.Database.Schema.Failure = &errclass.Failure{} }, false},
 	} {
 		w := newWorld(t, ordinary)
 		w.facts.Database.Schema = missingTable()

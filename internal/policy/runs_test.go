@@ -68,7 +68,7 @@ func TestEvaluate_RefusesUnsafeRequest(t *testing.T) {
 		{"pruning: {suspend: true}", v1alpha1.RequestPrune, "spec.pruning.suspend"},
 		{"pruning: {suspend: true}\n  retention: {period: 1h}", v1alpha1.RequestDryRun, "RetentionSafe is False (TooShort)"},
 		{"retention: {period: 1h}", v1alpha1.RequestPrune, "RetentionSafe is False (TooShort)"},
-		{"schema: {policy: Verify}", v1alpha1.RequestDryRun, "SchemaReady is False"},
+		{"migration: {policy: Verify}", v1alpha1.RequestDryRun, "SchemaReady is False"},
 		{"", "drill", "must start with prune@ or dry-run@"},
 	} {
 		w := newWorld(t, ordinary+test.spec)

@@ -36,8 +36,8 @@ func TestEvaluate_OffersNoClusterStepToManifest(t *testing.T) {
 	}{
 		"healthy":       {"", func(*world) {}, "A check does not prune"},
 		"missing table": {"", missing, "run inbox migrate on this manifest."},
-		"policy Verify": {"schema: {policy: Verify}", missing, "--dry-run"},
-		"policy Plan":   {"schema: {policy: Plan}", missing, "--dry-run and set"},
+		"policy Verify": {"migration: {policy: Verify}", missing, "--dry-run"},
+		"policy Plan":   {"migration: {policy: Plan}", missing, "--dry-run and set"},
 		"suspended":     {"suspend: true", missing, "--dry-run"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -22,7 +22,7 @@ const fragmentBlock = "```yaml\n(spec:\n(?s:.*?))```"
 const baseSpec = `
 spec:
   database: {secretRef: {name: shop-env}}
-  schema: {policy: Verify}
+  migration: {policy: Verify}
   retention: {applicationPeriod: 365d}
   transports:
   - {name: async, type: doctrine, failureTransport: failed}

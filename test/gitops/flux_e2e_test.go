@@ -38,7 +38,7 @@ metadata: {name: shop, namespace: shop}
 spec:
   database:
     secretRef: {name: database}
-  schema: {policy: Verify}
+  migration: {policy: Verify}
   transports:
   - {name: async, type: doctrine, failureTransport: failed}
   - {name: failed, type: doctrine, inbox: false}

@@ -1494,7 +1494,7 @@ spec:
                       if there are none.
                     properties:
                       digest:
-                        description: digest of the steps, for spec.schema.approvedPlan.
+                        description: digest of the steps, for spec.migration.approvedPlan.
                         type: string
                       steps:
                         description: steps in the order in which they are applied.

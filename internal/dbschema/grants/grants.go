@@ -88,7 +88,7 @@ func minimal(spec *v1alpha1.MessagingInboxSpec, roles Roles) []section {
 		}})
 	}
 
-	if spec.Schema.Policy != v1alpha1.SchemaPolicyVerify {
+	if spec.Migration.Policy != v1alpha1.MigrationPolicyVerify {
 		add("Create the table and its indexes.", roles.Migrate, onSchema, schema, "CREATE")
 	}
 	add("Count and sample the records.", roles.Observe, onTable, table, "SELECT")

@@ -79,7 +79,7 @@ func (f *fixture) failures(t *testing.T) string {
 }
 
 func (f *fixture) migrate(t *testing.T) string {
-	if f.inbox.Spec.Schema.Policy == v1alpha1.SchemaPolicyVerify {
+	if f.inbox.Spec.Migration.Policy == v1alpha1.MigrationPolicyVerify {
 		return ""
 	}
 	connection, err := f.config(t, f.role(roles.Migrate)).Connect(t.Context(), postgres.Short())
@@ -211,7 +211,7 @@ func TestSQL_GrantsSufficientPrivileges(t *testing.T) {
 }
 
 func TestSQL_RunsAsOwnerOfExistingTable(t *testing.T) {
-	f := newFixture(t, pgtest.Shared(t), fullSpec+"\n  schema: {policy: Verify}")
+	f := newFixture(t, pgtest.Shared(t), fullSpec+"\n  migration: {policy: Verify}")
 	owner := pgtest.NewRole(t, f.server.URL(f.name), "ALTER SCHEMA public OWNER TO {role}",
 		"ALTER TABLE messenger_messages OWNER TO {role}", "ALTER DATABASE "+quote(f.name)+" OWNER TO {role}")
 	t.Cleanup(func() { f.exec(t, "ALTER DATABASE "+quote(f.name)+" OWNER TO postgres") })

@@ -28,7 +28,7 @@ const (
 func TestSQL_FollowsSpec(t *testing.T) {
 	script := SQL(inbox(t, `database: {schema: shop, secretRef: {name: db}, pruningSecretRef: {name: pruning}}
   table: {name: records}
-  schema: {policy: Verify}
+  migration: {policy: Verify}
   transports:
   - {name: orders, type: doctrine, queue: {table: queue.messages}}
   - {name: mail, type: doctrine, queue: {secretRef: {name: elsewhere}}}`), Roles{Observe: "o", Migrate: "m", Prune: "p"})

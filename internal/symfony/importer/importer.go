@@ -132,7 +132,7 @@ func Import(config *messenger.Configuration, options Options) (*Result, error) {
 	r.importDatabase()
 	r.importTable()
 	r.importRetention()
-	r.importSchemaPolicy()
+	r.importMigrationPolicy()
 	for _, t := range config.Transports {
 		r.transports = append(r.transports, r.importTransport(t))
 	}
@@ -246,16 +246,16 @@ func (r *Result) importTable() {
 	r.shared.set("table.name", name[2], messenger.DefaultInboxTable, equal)
 }
 
-// importSchemaPolicy leaves the table to Doctrine migrations. If the operator created it first, the
+// importMigrationPolicy leaves the table to Doctrine migrations. If the operator created it first, the
 // application's next migration would fail on its CREATE TABLE.
-func (r *Result) importSchemaPolicy() {
+func (r *Result) importMigrationPolicy() {
 	switch migrations := r.config.Doctrine.Migrations; {
 	case migrations == nil:
 		r.note("The operator or inbox migrate creates the inbox table. If the application uses Doctrine migrations, " +
-			"pass --project or set spec.schema.policy to Verify.")
+			"pass --project or set spec.migration.policy to Verify.")
 	case *migrations:
-		r.shared.set("schema.policy", string(v1alpha1.SchemaPolicyVerify), "", nil)
-		r.note("The application uses Doctrine migrations, so spec.schema.policy is Verify. " +
+		r.shared.set("migration.policy", string(v1alpha1.MigrationPolicyVerify), "", nil)
+		r.note("The application uses Doctrine migrations, so spec.migration.policy is Verify. " +
 			"Create the inbox table in a migration.")
 	}
 }
