@@ -130,7 +130,7 @@ func TestJob_ReportsInvalidPodSettings(t *testing.T) {
 	s.mustRefuse(t, `Invalid value: "a b"`)
 	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonRunNotStarted, "was rejected")
 
-	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Pruning.Job.PodLabels = nil })
+	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Job.PodLabels = nil })
 	s.step(t)
 	must.Equal(t, len(s.jobs(t)), 1, "Jobs after the fix")
 }
@@ -139,6 +139,6 @@ func TestJob_CRDValidatesPodNames(t *testing.T) {
 	t.Parallel()
 	namespace := newNamespace(t)
 	inbox := newInbox(t, namespace, "")
-	inbox.Spec.Pruning.Job.ServiceAccountName = "Not_A_Name"
-	must.Fail(t, kube.Create(t.Context(), inbox), "spec.pruning.job.serviceAccountName")
+	inbox.Spec.Job.ServiceAccountName = "Not_A_Name"
+	must.Fail(t, kube.Create(t.Context(), inbox), "spec.job.serviceAccountName")
 }

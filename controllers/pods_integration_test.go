@@ -205,7 +205,7 @@ func TestPodStart_RecreatesMigrationOnSpecChange(t *testing.T) {
 	}
 
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
-		spec.Pruning.Job.NodeSelector = map[string]string{"disk": "any"}
+		spec.Job.NodeSelector = map[string]string{"disk": "any"}
 	})
 	s.inbox = get(t, s.inbox)
 	if reason, text := migrate(); reason != v1alpha1.ReasonProgressing || !strings.Contains(text, "recreated") {

@@ -113,6 +113,11 @@ type MessagingInboxSpec struct {
 	// +optional
 	// +default={}
 	Pruning PruningSpec `json:"pruning,omitzero"`
+
+	// job configures the pods of the pruning and migration Jobs. The operator's --job-defaults flag
+	// sets defaults for all resources.
+	// +optional
+	Job JobSpec `json:"job,omitzero"`
 }
 
 // RetentionSpec configures how long records are kept.

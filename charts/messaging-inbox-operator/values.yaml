@@ -16,7 +16,7 @@ imagePullSecrets: []
 # {cost-center: platform}.
 commonLabels: {}
 
-# Defaults for spec.pruning.job of every MessagingInbox. For example:
+# Defaults for spec.job of every MessagingInbox. For example:
 #   tolerations: [{key: batch, operator: Exists}]
 #   imagePullSecrets: [{name: registry}]
 #   podLabels: {sidecar.istio.io/inject: "false"}

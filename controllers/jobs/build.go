@@ -81,11 +81,11 @@ type Template struct {
 	PullPolicy corev1.PullPolicy
 	// Network is the manager's egress policy.
 	Network runconfig.Network
-	// Defaults applies to the fields that spec.pruning.job does not set.
+	// Defaults applies to the fields that spec.job does not set.
 	Defaults v1alpha1.JobSpec
-	// PriorityClassName is not in spec.pruning.job, because a tenant could use it to evict other pods.
+	// PriorityClassName is not in spec.job, because a tenant could use it to evict other pods.
 	PriorityClassName string
-	// Locked ignores spec.pruning.job, except for its resources and pull Secrets. The other fields let
+	// Locked ignores spec.job, except for its resources and pull Secrets. The other fields let
 	// a tenant borrow a ServiceAccount, use reserved nodes, join a Service or configure a sidecar.
 	Locked bool
 }
@@ -124,7 +124,7 @@ func (t Template) newJob(
 ) *batchv1.Job {
 	owner := metav1.NewControllerRef(inbox, v1alpha1.GroupVersion.WithKind(v1alpha1.Kind))
 	owner.BlockOwnerDeletion = nil // would require permission on the resource's finalizers
-	settings := t.withDefaults(inbox.Spec.Pruning.Job)
+	settings := t.withDefaults(inbox.Spec.Job)
 	config.Database = &inbox.Spec.Database
 	config.Network = t.Network
 	config.ReportFile = corev1.TerminationMessagePathDefault
@@ -196,6 +196,9 @@ func (t Template) withDefaults(declared v1alpha1.JobSpec) v1alpha1.JobSpec {
 	if declared.NodeSelector != nil {
 		settings.NodeSelector = declared.NodeSelector
 	}
+	if declared.NodeAffinity != nil {
+		settings.NodeAffinity = declared.NodeAffinity
+	}
 	if declared.Tolerations != nil {
 		settings.Tolerations = declared.Tolerations
 	}
@@ -222,6 +225,14 @@ func podFailurePolicy() *batchv1.PodFailurePolicy {
 	}}
 }
 
+// affinity returns the pod's affinity, or nil if nodes is nil.
+func affinity(nodes *corev1.NodeAffinity) *corev1.Affinity {
+	if nodes == nil {
+		return nil
+	}
+	return &corev1.Affinity{NodeAffinity: nodes}
+}
+
 // podSpec builds a pod spec that always satisfies the restricted Pod Security Standard.
 func (t Template) podSpec(spec v1alpha1.JobSpec, config runconfig.Config) corev1.PodSpec {
 	resources := jobResources(t.Defaults.Resources, spec.Resources)
@@ -231,6 +242,7 @@ func (t Template) podSpec(spec v1alpha1.JobSpec, config runconfig.Config) corev1
 		EnableServiceLinks:           new(false),
 		ServiceAccountName:           spec.ServiceAccountName,
 		NodeSelector:                 spec.NodeSelector,
+Affinity: affinity(spec.NodeAffinity),
 		Tolerations:                  spec.Tolerations,
 		PriorityClassName:            t.PriorityClassName,
 		ImagePullSecrets:             spec.ImagePullSecrets,

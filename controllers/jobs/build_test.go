@@ -83,7 +83,7 @@ func parseJobSpec(t *testing.T, text string) (spec v1alpha1.JobSpec) {
 	return spec
 }
 
-// everySetting has a value for each field of spec.pruning.job.
+// everySetting has a value for each field of spec.job.
 const everySetting = `{resources: {limits: {memory: 256Mi}}, nodeSelector: {pool: batch}, tolerations: [{key: batch}],
   serviceAccountName: jobs, imagePullSecrets: [{name: registry}],
   podLabels: {mesh: disabled}, podAnnotations: {owner: platform}}`
@@ -113,10 +113,10 @@ func TestTemplate_EverySettingReachesPod(t *testing.T) {
 	for field, value := range reflect.ValueOf(parseJobSpec(t, everySetting)).Fields() {
 		must.Equal(t, value.IsZero(), false, field.Name, "is missing from everySetting")
 		inbox := testInbox()
-		reflect.ValueOf(&inbox.Spec.Pruning.Job).Elem().FieldByIndex(field.Index).Set(value)
+		reflect.ValueOf(&inbox.Spec.Job).Elem().FieldByIndex(field.Index).Set(value)
 		declared := Template{}.Prune(inbox, emptyRun).Spec.Template
 		must.Equal(t, reflect.DeepEqual(declared, plain), false, field.Name, "is ignored")
-		inherited := Template{Defaults: inbox.Spec.Pruning.Job}.Prune(testInbox(), emptyRun).Spec.Template
+		inherited := Template{Defaults: inbox.Spec.Job}.Prune(testInbox(), emptyRun).Spec.Template
 		must.Equal(t, reflect.DeepEqual(inherited, declared), true, field.Name, "has the same effect as a default")
 	}
 }
@@ -137,7 +137,7 @@ func TestTemplate_LabelsJobAndPod(t *testing.T) {
 		"{messaginginbox.dev/inbox: other}":    nil,
 	} {
 		inbox := testInbox()
-		inbox.Spec.Pruning.Job = parseJobSpec(t, "podLabels: "+podLabels)
+		inbox.Spec.Job = parseJobSpec(t, "podLabels: "+podLabels)
 		job := Template{}.Prune(inbox, emptyRun)
 		want := labels.Merge(defaults, changed).String()
 		must.Equal(t, labels.Set(job.Labels).String(), want, "Job with", podLabels)
@@ -184,7 +184,7 @@ func TestTemplate_LockedIgnoresPrivilegedSettings(t *testing.T) {
 
 func TestTemplate_SpecCannotDisableAppArmor(t *testing.T) {
 	inbox := testInbox()
-	inbox.Spec.Pruning.Job = parseJobSpec(t, "{podAnnotations: {container.apparmor.security.beta.kubernetes.io/inbox: unconfined}}")
+	inbox.Spec.Job = parseJobSpec(t, "{podAnnotations: {container.apparmor.security.beta.kubernetes.io/inbox: unconfined}}")
 	must.Equal(t, len(Template{}.Prune(inbox, emptyRun).Spec.Template.Annotations), 0)
 }
 
@@ -197,7 +197,7 @@ func TestTemplate_MergesResourcesByKey(t *testing.T) {
 		"{resources: {requests: {memory: 512Mi}}}": "cpu 10m to 1, memory 512Mi to 512Mi",
 	} {
 		inbox := testInbox()
-		inbox.Spec.Pruning.Job = parseJobSpec(t, declared)
+		inbox.Spec.Job = parseJobSpec(t, declared)
 		got := template.Prune(inbox, emptyRun).Spec.Template.Spec.Containers[0].Resources
 		must.Equal(t, fmt.Sprintf("cpu %s to %s, memory %s to %s",
 			got.Requests.Cpu(), got.Limits.Cpu(), got.Requests.Memory(), got.Limits.Memory()), want, declared)

@@ -249,7 +249,7 @@ func TestParse_RejectsInvalidManifests(t *testing.T) {
 		},
 		"invalid service account": {
 			oneTransport + "  pruning: {job: {serviceAccountName: Not_A_Name}}",
-			"spec.pruning.job.serviceAccountName: Invalid value",
+			"spec.job.serviceAccountName: Invalid value",
 		},
 		"priority class of a tenant": {
 			oneTransport + "  pruning: {job: {priorityClassName: system-node-critical}}", "priorityClassName",

@@ -55,6 +55,6 @@ func (j *jobFlags) add(flags *pflag.FlagSet) {
 	flags.StringVar(&j.image, "job-image", "",
 		"image of the Jobs (default: the image of the manager's pod, named by POD_NAME and POD_NAMESPACE)")
 	flags.StringVar(&j.defaults, "job-defaults", "",
-		`defaults for spec.pruning.job as JSON, such as {"tolerations": [{"key": "batch", "operator": "Exists"}]}`)
+		`defaults for spec.job as JSON, such as {"tolerations": [{"key": "batch", "operator": "Exists"}]}`)
 	j.network.add(flags)
 }

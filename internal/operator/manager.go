@@ -113,7 +113,7 @@ func runManager(ctx context.Context, o managerOptions) error {
 		Locked            bool   `json:"locked"`
 	}
 	if err := yaml.UnmarshalStrict([]byte(o.jobs.defaults), &defaults); err != nil {
-		return fmt.Errorf("--job-defaults must be an object with locked, priorityClassName or fields of spec.pruning.job: %w", err)
+		return fmt.Errorf("--job-defaults must be an object with locked, priorityClassName or fields of spec.job: %w", err)
 	}
 	// Silence the standard logger: net/http writes unsolicited responses from untrusted servers to it.
 	stdlog.SetOutput(io.Discard)

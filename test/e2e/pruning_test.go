@@ -149,7 +149,7 @@ pruning:
 	if pod.Annotations["example.com/note"] != "kept" || pod.Spec.NodeSelector["kubernetes.io/os"] != "linux" ||
 		pod.Spec.Containers[0].Resources.Limits.Memory().String() != "64Mi" ||
 		pod.Spec.Containers[0].Resources.Limits.Cpu().String() != "1" {
-		t.Errorf("the pod does not match spec.pruning.job: %+v", pod)
+		t.Errorf("the pod does not match spec.job: %+v", pod)
 	}
 	if automount := pod.Spec.AutomountServiceAccountToken; automount == nil || *automount || len(pod.Spec.Volumes) != 1 {
 		t.Errorf("want no token and only the Secrets volume, got %+v", pod.Spec.Volumes)
