@@ -42,7 +42,7 @@ func TestSnapshot_ReportsSinceWhenTransportIsUndeclared(t *testing.T) {
 }
 
 func TestSnapshot_ReportsWhetherLastRunWasComplete(t *testing.T) {
-	for result, want := range map[v1alpha1.RunResult]bool{v1alpha1.RunDone: true, v1alpha1.RunTimeLimit: false} {
+	for result, want := range map[v1alpha1.RunResult]bool{v1alpha1.RunDone: true, v1alpha1.RunIncomplete: false} {
 		inbox := &v1alpha1.MessagingInbox{}
 		inbox.Status.Pruning = &v1alpha1.PruningStatus{LastRun: &v1alpha1.PruningRun{Result: result, Cutoff: new(metav1.Now())}}
 		must.Equal(t, *snapshotOf(&policy.Decision{Resource: policy.Load(inbox)}, time.Now()).Pruning.LastComplete, want, result)

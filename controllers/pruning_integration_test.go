@@ -138,7 +138,7 @@ func TestPruning_ReportsRunOutcome(t *testing.T) {
 		ready    metav1.ConditionStatus
 	}{
 		"time limit": {
-			0, &pruner.Report{Result: pruner.ResultTimeLimit, RowsDeleted: 5}, metav1.ConditionTrue,
+			0, &pruner.Report{Result: pruner.ResultIncomplete, RowsDeleted: 5}, metav1.ConditionTrue,
 			v1alpha1.ReasonRunIncomplete, "deleted 5 expired records", metav1.ConditionTrue,
 		},
 		"refused": {

@@ -14,7 +14,7 @@ import (
 func TestLogRun_ShowsIncompleteScanAsFailure(t *testing.T) {
 	for problem, want := range map[string][]string{
 		"":               {`"result":"Done"`, `"message":"Nothing was deleted."`},
-		"Redis is down.": {`"result":"Failed"`, `"message":"The scan is incomplete: Redis is down."`},
+		"Redis is down.": {`"result":"Failed"`, `"message":"The scan failed: Redis is down."`},
 	} {
 		var line string
 		logger := funcr.NewJSON(func(logged string) { line = logged }, funcr.Options{})

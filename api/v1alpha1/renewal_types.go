@@ -33,7 +33,7 @@ type ScanResult struct {
 	// missedDeadline is the deadline of the scan, if the run found that it had passed.
 	// +optional
 	MissedDeadline *metav1.Time `json:"missedDeadline,omitempty"`
-	// problem explains why the scan is incomplete.
+	// problem explains why the scan failed.
 	// +optional
 	Problem string `json:"problem,omitempty"`
 	// unreadable is the number of unreadable messages, undeclared tables and missing streams, if they are the only problem.

@@ -20,15 +20,15 @@ type PruningStatus struct {
 
 // RunResult is the outcome of a run.
 //
-// +kubebuilder:validation:Enum=Done;TimeLimit;Refused;Failed;Stopped
+// +kubebuilder:validation:Enum=Done;Incomplete;Refused;Failed;Stopped
 type RunResult string
 
 const (
 	// RunDone means that the run completed its work. Expired records remain after a run that only
 	// renews, while deletion is on hold, and if another run was deleting at the same time.
 	RunDone RunResult = "Done"
-	// RunTimeLimit means that expired records were left for the next run.
-	RunTimeLimit RunResult = "TimeLimit"
+	// RunIncomplete means that expired records were left for the next run.
+	RunIncomplete RunResult = "Incomplete"
 	// RunRefused means that a safety check prevented deletion.
 	RunRefused RunResult = "Refused"
 	// RunFailed means that the run ended in an error.

@@ -59,7 +59,7 @@ func (r *Run) PruningResult(now time.Time) *v1alpha1.PruningRun {
 func copyReport(run *v1alpha1.PruningRun, report pruner.Report) {
 	if run.Result != v1alpha1.RunFailed || report.Result == pruner.ResultRefused {
 		switch result := v1alpha1.RunResult(report.Result); result {
-		case v1alpha1.RunDone, v1alpha1.RunTimeLimit, v1alpha1.RunRefused:
+		case v1alpha1.RunDone, v1alpha1.RunIncomplete, v1alpha1.RunRefused:
 			run.Result = result
 		default: // Clients act only on the known results.
 			run.Result = v1alpha1.RunFailed

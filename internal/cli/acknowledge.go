@@ -162,7 +162,7 @@ func (a *acknowledgeCommand) await(ctx context.Context, connected *connection, n
 		case time.Now().After(deadline):
 			err = fmt.Errorf("the warning has not ended after %s; run kubectl inbox status %s -n %s",
 				a.timeout, name, connected.namespace)
-			return &runner.ExitError{Code: exitTimeLimit, Err: err}
+			return &runner.ExitError{Code: exitIncomplete, Err: err}
 		}
 	}
 }

@@ -47,7 +47,7 @@ func TestAcknowledge_ExplainsAnnotatesAndWaits(t *testing.T) {
 			inbox = reread(t, inbox)
 			return inbox.Annotations[v1alpha1.AcknowledgeAnnotation] == testLoss
 		})
-		runPlugin(t, append(arguments, "--timeout", "0s")...).must(t, exitTimeLimit, "has not ended after 0s")
+		runPlugin(t, append(arguments, "--timeout", "0s")...).must(t, exitIncomplete, "has not ended after 0s")
 		inbox = reread(t, inbox)
 		inbox.Status.Warnings = inbox.Status.Warnings[1:]
 		must.Succeed(t, kubeClient(t).Status().Update(t.Context(), inbox))

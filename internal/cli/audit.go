@@ -298,7 +298,7 @@ func auditFindings(s stream, r audit.Report, retentionNote string) []string {
 			"  Check them with inbox audit --list before you retry them.")
 	}
 	for _, problem := range r.Problems {
-		lines = append(lines, s.Bad("Incomplete:")+" "+display.OneLine(problem))
+		lines = append(lines, s.Bad("Partial audit:")+" "+display.OneLine(problem))
 	}
 	return lines
 }

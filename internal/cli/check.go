@@ -164,7 +164,7 @@ func (r *checkReport) failure() *checkFailure {
 	}
 	renewed := r.condition(v1alpha1.ConditionRecordsRenewed)
 	pruning := r.condition(v1alpha1.ConditionPruningHealthy)
-	isScanIncomplete := r.Scan != nil && r.Scan.Unreadable > 0
+	hasUnreadable := r.Scan != nil && r.Scan.Unreadable > 0
 	switch {
 	case !r.Ready:
 		return because("would not be Ready", r.condition(v1alpha1.ConditionReady))
@@ -174,7 +174,7 @@ func (r *checkReport) failure() *checkFailure {
 		return because("would not be pruned", renewed)
 	case pruning.Status == metav1.ConditionFalse:
 		return because("would not be pruned", pruning)
-	case isScanIncomplete:
+	case hasUnreadable:
 		return &checkFailure{verdict: name + " would not be pruned", cause: r.Scan.Problem}
 	}
 	return nil

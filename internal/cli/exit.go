@@ -20,10 +20,10 @@ import (
 
 // Exit codes of the commands.
 const (
-	exitDone      = runner.ExitDone
-	exitFailure   = runner.ExitFailure
-	exitTimeLimit = runner.ExitTimeLimit
-	exitRefused   = runner.ExitRefused
+	exitDone       = runner.ExitDone
+	exitFailure    = runner.ExitFailure
+	exitIncomplete = runner.ExitIncomplete
+	exitRefused    = runner.ExitRefused
 )
 
 // Main runs the command line, prints any error and returns the exit code. arguments[0] is the

@@ -100,7 +100,7 @@ func TestRunRequest_ReportsOutcome(t *testing.T) {
 	}{
 		{"prune --now", "prune", "Done", exitDone, "orders prune requested\nDone: details\n"},
 		{"prune --dry-run -o yaml", "dry-run", "Done", exitDone, "result: Done\n"},
-		{"prune --now", "prune", "TimeLimit", exitTimeLimit, "TimeLimit: details"},
+		{"prune --now", "prune", "TimeLimit", exitIncomplete, "TimeLimit: details"},
 		{"prune --now", "prune", "Refused", exitRefused, "Refused: details"},
 		{"prune --now", "prune", "Stopped", exitFailure, "Stopped: details"},
 	} {
@@ -126,7 +126,7 @@ func TestRunRequest_StopsWaiting(t *testing.T) {
 	finish(t, plugin(t, "prune", "orders", "--dry-run", "-n", inbox.Namespace), func(*os.Process) {
 		awaitRequest(t, inbox, "dry-run")
 		runPlugin(t, "prune", "orders", "--now", "--timeout", "100ms", "-n", inbox.Namespace).
-			must(t, exitTimeLimit, "has not started the run after 100ms")
+			must(t, exitIncomplete, "has not started the run after 100ms")
 	}).must(t, exitFailure, "another client replaced")
 }
 
@@ -149,7 +149,7 @@ func TestPlugin_NeedsOnlyNamespacedPermissions(t *testing.T) {
 	member := func(arguments ...string) []string { return append(arguments, "-n", namespace, "--as", namespace) }
 	runPlugin(t, member("status")...).must(t, exitDone, "  Ready\n")
 	runPlugin(t, "status", "-A", "--as", namespace).must(t, exitFailure, "listing the resources of all namespaces", "forbidden")
-	runPlugin(t, member("prune", "orders", "--now", "--timeout", "100ms")...).must(t, exitTimeLimit, "prune requested")
+	runPlugin(t, member("prune", "orders", "--now", "--timeout", "100ms")...).must(t, exitIncomplete, "prune requested")
 	runPlugin(t, member("prune", "inbox/orders", "--dry-run", "--wait=false", "-o", "name")...).must(t, exitDone, resourceName("orders"))
 	runPlugin(t, member("suspend", "orders")...).must(t, exitDone, "orders suspended")
 }

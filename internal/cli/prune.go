@@ -47,7 +47,7 @@ Exit code 0: done. Except in a dry run, every queue that the manifest lets the
 command scan was read, and the records that were due are renewed, so a monitor
 can rely on this code. 3: stopped by spec.pruning.maxDuration or a signal, with
 work left. 4: deletion is refused; records are still renewed if possible. 1: an
-error, an incomplete scan, a missed renewal deadline, or a resource that would
+error, a failed scan, a missed renewal deadline, or a resource that would
 not be Ready.`,
 		Example: `  inbox prune -f inbox.yaml --dry-run
   INBOX_QUEUE_FAILED_URL=redis://redis/failed inbox prune -f inbox.yaml`,
@@ -114,7 +114,7 @@ func outcomeText(out stream, report pruner.Report) string {
 	case report.Result != pruner.ResultDone:
 		return fmt.Sprintf("%s (%s)", out.Bad(report.Result), report.Reason)
 	case scanError(runner.ScanResult(report.Scan)) != nil:
-		return out.Bad("Incomplete:") + " " + message
+		return out.Bad("Scan failed:") + " " + message
 	case lateError(report.Scan) != nil:
 		return out.Bad("Overdue:") + " " + message
 	default:
@@ -182,12 +182,12 @@ func scanText(scan *v1alpha1.ScanResult, dryRun bool) string {
 	return text.String()
 }
 
-// scanError returns an error if the scan is incomplete.
+// scanError returns an error if the scan failed.
 func scanError(scan *v1alpha1.ScanResult) error {
 	if scan == nil || scan.Problem == "" {
 		return nil
 	}
-	return &runner.ExitError{Code: exitFailure, Err: fmt.Errorf("the scan is incomplete: %s", display.OneLine(scan.Problem))}
+	return &runner.ExitError{Code: exitFailure, Err: fmt.Errorf("the scan failed: %s", display.OneLine(scan.Problem))}
 }
 
 // lateError returns an error if the scan missed its deadline.

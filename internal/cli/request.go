@@ -55,7 +55,7 @@ works while spec.pruning.suspend is true.
 ` + requestHelp + `
 
 Exit code 0: the run completed. 3: the run reached its time limit, or --timeout
-expired. 4: pruning was refused. 1: an error or an incomplete scan of the
+expired. 4: pruning was refused. 1: an error or a failed scan of the
 queues.`,
 		Example: `  kubectl inbox prune orders -n shop --dry-run
   kubectl inbox prune orders -n shop --now`,
@@ -109,7 +109,7 @@ func (r *runRequest) run(command *cobra.Command, name, kind string) error {
 	}
 	summary := outcome.Result + ": " + display.OneLine(outcome.Message)
 	exitCodes := map[string]int{
-		string(v1alpha1.RunDone): exitDone, string(v1alpha1.RunTimeLimit): exitTimeLimit, string(v1alpha1.RunRefused): exitRefused,
+		string(v1alpha1.RunDone): exitDone, string(v1alpha1.RunIncomplete): exitIncomplete, string(v1alpha1.RunRefused): exitRefused,
 	}
 	switch code, known := exitCodes[outcome.Result]; {
 	case !known:
@@ -152,5 +152,5 @@ func (r *runRequest) await(ctx context.Context, connected *connection, name, id 
 		}
 	}
 	err := fmt.Errorf("%s after %s; run kubectl inbox status %s -n %s", progress, r.timeout, name, connected.namespace)
-	return nil, &runner.ExitError{Code: exitTimeLimit, Err: err}
+	return nil, &runner.ExitError{Code: exitIncomplete, Err: err}
 }

@@ -44,7 +44,7 @@ func runJob(command *cobra.Command, config runconfig.Config) error {
 		return errors.Join(runner.Publish(command.OutOrStdout(), "", report), report.Err())
 	}
 	report, err := runner.Prune(ctx, config, env, runner.NewProgressPrinter(command.ErrOrStderr(), config.Prune.DryRun).Show)
-	if report.Result != pruner.ResultTimeLimit { // Work left for the next run does not fail a Job.
+	if report.Result != pruner.ResultIncomplete { // Work left for the next run does not fail a Job.
 		err = runner.PruneError(report, err)
 	}
 	return errors.Join(runner.Publish(command.OutOrStdout(), config.ReportFile, report), err)

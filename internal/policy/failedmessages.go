@@ -29,7 +29,7 @@ func (r *Resource) failedMessagesMayPredate(instant time.Time, scan *v1alpha1.Sc
 	return stale || failedMessagesMayWait(&r.Spec, scan)
 }
 
-// failedMessagesMayWait reports whether the scan is incomplete, or found a message that can have a record
+// failedMessagesMayWait reports whether the scan failed, or found a message that can have a record
 // outside the work queues that the spec names.
 func failedMessagesMayWait(spec *v1alpha1.MessagingInboxSpec, scan *v1alpha1.ScanResult) bool {
 	if scan == nil || scan.Problem != "" {

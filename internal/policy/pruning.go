@@ -109,7 +109,7 @@ func afterRun(run v1alpha1.PruningRun) metav1.Condition {
 			return isTrue(conditionType, v1alpha1.ReasonSucceeded, "Job %s: %s", run.Job, run.Message)
 		}
 		return isTrue(conditionType, v1alpha1.ReasonSucceeded, "Job %s %s.", run.Job, deleted)
-	case v1alpha1.RunTimeLimit:
+	case v1alpha1.RunIncomplete:
 		// The run's message names the cause, which can also be a lock or a lagging replica.
 		if run.RowsDeleted == 0 {
 			return isFalse(conditionType, v1alpha1.ReasonRunIncomplete, "Job %s made no progress: %s", run.Job, run.Message)

@@ -32,7 +32,7 @@ func TestPruningHealthy_ReportsLastRun(t *testing.T) {
 			v1alpha1.ReasonSucceeded, "Job a: kept",
 		},
 		"with work left": {
-			v1alpha1.PruningRun{Result: v1alpha1.RunTimeLimit, RowsDeleted: 5, Message: "a replica lagged"}, metav1.ConditionTrue,
+			v1alpha1.PruningRun{Result: v1alpha1.RunIncomplete, RowsDeleted: 5, Message: "a replica lagged"}, metav1.ConditionTrue,
 			v1alpha1.ReasonRunIncomplete, "did not finish. a replica lagged",
 		},
 		"refused": {

@@ -130,7 +130,7 @@ func (e *evaluation) updateRenewal() {
 }
 
 // lastScan returns the scan of the last run, or nil. A run that cannot start, or that ended in an
-// error before it scanned, counts as an incomplete scan.
+// error before it scanned, counts as a failed scan.
 func (f pruningState) lastScan() *v1alpha1.ScanResult {
 	obstacle := cmp.Or(f.NotStarted, f.JobRejected)
 	if f.Role.deniesRenewal() && !Inconclusive(f.Role.Denied) {
@@ -187,7 +187,7 @@ func renewalCondition(
 	scan = cmp.Or(scan, &v1alpha1.ScanResult{})
 	var problem string
 	if scanFailed(scan) {
-		problem = "The last scan of the queues is incomplete, so some records may not be renewed: " + strings.TrimSuffix(scan.Problem, ".") + "."
+		problem = "The last scan of the queues failed, so some records may not be renewed: " + strings.TrimSuffix(scan.Problem, ".") + "."
 	}
 	const resume = "Set spec.suspend to false to resume."
 	switch {

@@ -68,14 +68,14 @@ func (d *Decision) recordPruningRuns(jobs PruningJobs) {
 	}
 }
 
-// Outcome returns the result and the message of the run as a whole. An incomplete scan fails the run,
+// Outcome returns the result and the message of the run as a whole. A failed scan fails the run,
 // whatever the result of its deletion.
 func (r EndedRun) Outcome() (result v1alpha1.RunResult, message string) {
 	scan := r.Result.Scan
 	if scan == nil || scan.Problem == "" {
 		return r.Result.Result, r.Result.Message
 	}
-	message = "The scan is incomplete: " + scan.Problem
+	message = "The scan failed: " + scan.Problem
 	if r.Result.Result == v1alpha1.RunFailed {
 		message = joinSentences(r.Result.Message, message)
 	}

@@ -146,5 +146,5 @@ func TestOutcome_KeepsBothCausesIfScanAndDeletionFail(t *testing.T) {
 	_, message := EndedRun{Result: &v1alpha1.PruningRun{
 		Result: v1alpha1.RunFailed, Message: "The table is locked.", Scan: &v1alpha1.ScanResult{Problem: "Redis is down."},
 	}}.Outcome()
-	must.Equal(t, message, "The table is locked. The scan is incomplete: Redis is down.")
+	must.Equal(t, message, "The table is locked. The scan failed: Redis is down.")
 }

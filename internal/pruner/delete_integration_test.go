@@ -48,7 +48,7 @@ func (i *inbox) expectKeptAfterUpdate(update string, kept int64, byLocation bool
 	commitWhenWaitedFor(i, worker)
 	r := i.prune(o)
 	if byLocation && kept == 0 && i.count() == 1 { // the update moved the record
-		i.expect(r, ResultTimeLimit, ReasonRecordsLeft, 299)
+		i.expect(r, ResultIncomplete, ReasonRecordsLeft, 299)
 		return
 	}
 	i.expect(r, ResultDone, ReasonCompleted, 300-kept)
@@ -158,7 +158,7 @@ func TestPrune_StopsWhenTimeTypeChanges(t *testing.T) {
 	r := i.during(o, func() {
 		i.exec("ALTER TABLE messenger_inbox ALTER handled_at TYPE timestamptz USING handled_at AT TIME ZONE 'Etc/GMT-12'")
 	})
-	i.expect(r, ResultTimeLimit, ReasonTableChanged, r.RowsDeleted)
+	i.expect(r, ResultIncomplete, ReasonTableChanged, r.RowsDeleted)
 	i.exec("ALTER TABLE messenger_inbox ALTER handled_at TYPE timestamp USING handled_at AT TIME ZONE 'Etc/GMT-12'")
 	if left := i.number(inside); left < kept-1 {
 		t.Errorf("of %d records inside the retention %d are left", kept, left)
@@ -176,7 +176,7 @@ func TestPrune_StopsWhenTableIsReplaced(t *testing.T) {
 		i.exec("CREATE TABLE messenger_inbox (LIKE archive INCLUDING ALL)")
 		archived = i.number("SELECT count(*) FROM archive")
 	})
-	i.expect(r, ResultTimeLimit, ReasonTableChanged, r.RowsDeleted)
+	i.expect(r, ResultIncomplete, ReasonTableChanged, r.RowsDeleted)
 	if left := i.number("SELECT count(*) FROM archive"); left != archived || left == 0 {
 		t.Errorf("%d of %d records are left in the archive", left, archived)
 	}

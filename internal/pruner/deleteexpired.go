@@ -122,7 +122,7 @@ func (r *run) stopReason(ctx context.Context) string {
 
 // stop records in the report that the run ended early.
 func (r *run) stop(ctx context.Context, reason string) {
-	r.report.setResult(ResultTimeLimit, reason)
+	r.report.setResult(ResultIncomplete, reason)
 	r.report.note("%s; the next run continues", map[string]string{
 		ReasonTimeLimit:     "the time limit of " + display.Duration(r.options.MaxDuration) + " was reached",
 		ReasonInterrupted:   "the run was interrupted",

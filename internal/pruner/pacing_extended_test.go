@@ -64,7 +64,7 @@ func TestPrune_WaitsForLaggingReplica(t *testing.T) {
 	o.BatchSize = 200
 	o.MaxReplicaLag = 500 * time.Millisecond
 	r := i.pruneWhileLagging(o, expire)
-	if r.Result != ResultTimeLimit || r.Reason != ReasonReplicaLag {
+	if r.Result != ResultIncomplete || r.Reason != ReasonReplicaLag {
 		t.Errorf("with a paused replica: %+v", r)
 	}
 	r = i.pruneWhileLagging(o, func(*run) { pgtest.Execute(t, follower, "SELECT pg_wal_replay_resume()") })
@@ -87,7 +87,7 @@ func TestPrune_WaitsForInactiveReplicationSlot(t *testing.T) {
 	o.BatchSize = 200
 	o.MaxReplicaLag = 500 * time.Millisecond
 	r := i.pruneWhileLagging(o, expire)
-	if r.Result != ResultTimeLimit || r.Reason != ReasonReplicaLag {
+	if r.Result != ResultIncomplete || r.Reason != ReasonReplicaLag {
 		t.Errorf("with an inactive slot: %+v", r)
 	}
 	must.Contain(t, r.Message, "pg_replication_slots", "drop the unused slot")

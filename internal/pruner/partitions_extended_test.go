@@ -21,7 +21,7 @@ func TestPrune_ReportsLockedPartition(t *testing.T) {
 			other := i.connect(i.url)
 			pgtest.Execute(t, other, "BEGIN", "LOCK TABLE part1 IN "+mode+" MODE")
 			r := i.pruneWhileLocked(i.options())
-			i.expect(r, ResultTimeLimit, ReasonLockTimeout, 0)
+			i.expect(r, ResultIncomplete, ReasonLockTimeout, 0)
 			must.Contain(t, r.Message, "Lock on part1")
 			pgtest.Execute(t, other, "COMMIT")
 			i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 200)

@@ -110,7 +110,7 @@ func TestPrune_ReportsRecordsOfAttachedPartition(t *testing.T) {
 		i.exec("ALTER TABLE messenger_inbox ATTACH PARTITION more FOR VALUES IN ('mails')")
 	})
 	// The run does not return to the time range of its first batch.
-	i.expect(r, ResultTimeLimit, ReasonRecordsLeft, 1900)
+	i.expect(r, ResultIncomplete, ReasonRecordsLeft, 1900)
 	i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 100)
 }
 

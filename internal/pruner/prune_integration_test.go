@@ -85,7 +85,7 @@ func TestPrune_StopsAtTimeLimit(t *testing.T) {
 	running := newRun(i.connect(i.url), o, nil)
 	running.progress = func(Progress) { running.until = time.Now() }
 	first := must.Get(running.complete(t.Context(), running.prune(t.Context()))).Or(t)
-	if first.Result != ResultTimeLimit || first.Reason != ReasonTimeLimit || first.RowsDeleted == 0 || first.RowsDeleted == 5000 {
+	if first.Result != ResultIncomplete || first.Reason != ReasonTimeLimit || first.RowsDeleted == 0 || first.RowsDeleted == 5000 {
 		t.Errorf("first run: %+v", first)
 	}
 	o = i.options()
@@ -108,7 +108,7 @@ func TestPrune_FinishesBatchWhenInterrupted(t *testing.T) {
 		}
 	})
 	must.Succeed(t, err)
-	i.expect(r, ResultTimeLimit, ReasonInterrupted, deleted)
+	i.expect(r, ResultIncomplete, ReasonInterrupted, deleted)
 	if conn.IsClosed() || i.count() != 5000-deleted {
 		t.Errorf("connection closed: %v, %d records left, want %d", conn.IsClosed(), i.count(), 5000-deleted)
 	}

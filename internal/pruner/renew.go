@@ -42,7 +42,7 @@ type ScanReport struct {
 	StartedAt time.Time `json:"startedAt,omitzero"`
 	// RecordsRenewed is the number of records that were renewed, or would be in a dry run.
 	RecordsRenewed int64 `json:"recordsRenewed"`
-	// Problem says why the scan is incomplete. If empty, the scan is complete.
+	// Problem says why the scan failed. If empty, the scan is complete.
 	Problem string `json:"problem,omitempty"`
 	// UnreadableMessagesAndSources counts the messages whose ids could not be read, the missing streams and
 	// the other tables that could not be read. It is 0 unless these are the scan's only problem.

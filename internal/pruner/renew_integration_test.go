@@ -494,7 +494,7 @@ func TestPrune_ReleasesScanForMigrationOfBothTables(t *testing.T) {
 	}
 	report := i.prune(o)
 	must.Succeed(t, <-migrated)
-	i.expect(report, ResultTimeLimit, ReasonLockTimeout, 0)
+	i.expect(report, ResultIncomplete, ReasonLockTimeout, 0)
 	must.Contain(t, report.Scan.Problem, "another session has locked")
 	must.Equal(t, len(i.leaseRows()), 0, "lease rows")
 }

@@ -14,10 +14,10 @@ import (
 
 // Results of a run. They are the values of PruningRun.Result in the API.
 const (
-	ResultDone      = "Done"      // the run completed its work
-	ResultTimeLimit = "TimeLimit" // expired records are left for the next run
-	ResultRefused   = "Refused"   // the run was not allowed to start or continue
-	ResultFailed    = "Failed"    // an error ended the run
+	ResultDone       = "Done"       // the run completed its work
+	ResultIncomplete = "Incomplete" // expired records are left for the next run
+	ResultRefused    = "Refused"    // the run was not allowed to start or continue
+	ResultFailed     = "Failed"     // an error ended the run
 )
 
 // Reasons of a result. A refused or failed run can also carry one of the reasons of
@@ -46,7 +46,7 @@ const maxReportBytes = 4096
 
 // Report describes a finished run. Its JSON form is the termination message of a pruning Job.
 type Report struct {
-	// Result is Done, TimeLimit, Refused or Failed.
+	// Result is Done, Incomplete, Refused or Failed.
 	Result string `json:"result"`
 	// Reason is the machine-readable cause of the result.
 	Reason string `json:"reason"`

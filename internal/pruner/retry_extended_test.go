@@ -27,7 +27,7 @@ func expectWaitForTableLock(t *testing.T, i *inbox, mode string) {
 	worker := i.connect(i.url)
 	pgtest.Execute(t, worker, "BEGIN", "LOCK TABLE messenger_inbox IN "+mode+" MODE")
 	o := i.options()
-	i.expect(i.pruneWhileLocked(o), ResultTimeLimit, ReasonLockTimeout, 0)
+	i.expect(i.pruneWhileLocked(o), ResultIncomplete, ReasonLockTimeout, 0)
 	waits := 0
 	r, err := Prune(t.Context(), i.connect(i.url), o, func(p Progress) {
 		if p.Waiting == waitingForLock {
@@ -51,5 +51,5 @@ func TestPrune_AppliesLockTimeoutBehindPooler(t *testing.T) {
 	pooler := pgbouncer.Run(t, pgtest.Shared(t), pgbouncer.Options{Mode: pgbouncer.Transaction})
 	i.url = pooler.URL(i.conn.Config().Database)
 	o := i.options()
-	i.expect(i.pruneWhileLocked(o), ResultTimeLimit, ReasonLockTimeout, 0)
+	i.expect(i.pruneWhileLocked(o), ResultIncomplete, ReasonLockTimeout, 0)
 }

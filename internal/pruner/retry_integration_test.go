@@ -25,7 +25,7 @@ func TestPrune_SkipsLockedRecords(t *testing.T) {
 	o := i.options()
 	r := i.prune(o)
 	left := i.count()
-	if r.Result != ResultTimeLimit || r.Reason != ReasonRecordsLocked || left < 3 || left > 600 || r.RowsDeleted != 8000-left {
+	if r.Result != ResultIncomplete || r.Reason != ReasonRecordsLocked || left < 3 || left > 600 || r.RowsDeleted != 8000-left {
 		t.Errorf("with three locked records %d are left: %+v", left, r)
 	}
 	pgtest.Execute(t, worker, "COMMIT")

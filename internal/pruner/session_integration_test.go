@@ -74,5 +74,5 @@ func TestPrune_CancelsSlowBatchWhenInterrupted(t *testing.T) {
 	if err != nil || report.OutcomeUnknown || i.count() != 1000 {
 		t.Errorf("%v, %+v", err, report)
 	}
-	i.expect(report, ResultTimeLimit, ReasonInterrupted, 0)
+	i.expect(report, ResultIncomplete, ReasonInterrupted, 0)
 }

@@ -101,7 +101,7 @@ func TestPrune_OldestIncludesProcessedRangeAtTimeLimit(t *testing.T) {
 	o := i.options()
 	o.BatchSize = 100
 	r := i.pruneWatching(o, func(running *run, _ Progress) { expire(running) })
-	if first := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC); r.Result != ResultTimeLimit || r.OldestRemaining == nil ||
+	if first := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC); r.Result != ResultIncomplete || r.OldestRemaining == nil ||
 		!r.OldestRemaining.Equal(first) {
 		t.Errorf("%s, the oldest is of %v, want %s: %s", r.Result, r.OldestRemaining, first, r.Message)
 	}
@@ -142,7 +142,7 @@ func TestPrune_KeepsResultWhenSummaryTimesOut(t *testing.T) {
 	r.stop(t.Context(), ReasonTimeLimit) // before the first batch
 	r.session.statementTimeout = time.Millisecond
 	report, err := r.complete(t.Context(), r.conclude(t.Context()))
-	if err != nil || report.Result != ResultTimeLimit || report.Reason != ReasonTimeLimit {
+	if err != nil || report.Result != ResultIncomplete || report.Reason != ReasonTimeLimit {
 		t.Errorf("%+v, %v", report, err)
 	}
 }

@@ -82,7 +82,7 @@ func (r *run) checkLeftovers(ctx context.Context) error {
 			"Make the trigger return OLD for expired records: %s", count, r.table.name, strings.Join(triggers, ", "))
 		return nil
 	}
-	r.report.setResult(ResultTimeLimit, ReasonRecordsLeft)
+	r.report.setResult(ResultIncomplete, ReasonRecordsLeft)
 	r.report.note("the next run deletes %s written to %s during this run", count, r.table.name)
 	return nil
 }

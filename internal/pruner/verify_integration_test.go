@@ -85,7 +85,7 @@ func TestPrune_ReportsRecordsInsertedIntoDeletedRange(t *testing.T) {
 		}
 	})
 	must.Succeed(t, err)
-	i.expect(r, ResultTimeLimit, ReasonRecordsLeft, 1000)
+	i.expect(r, ResultIncomplete, ReasonRecordsLeft, 1000)
 	if r.Left != 7 {
 		t.Errorf("%d are left: %s", r.Left, r.Message)
 	}

@@ -178,7 +178,7 @@ func (v *verdict) checkResult() {
 		if r.RowsDeleted != 0 && !v.obstacle.keepsSome() {
 			v.failf("the run was refused after it deleted %d records", r.RowsDeleted)
 		}
-	case pruner.ResultTimeLimit, pruner.ResultFailed:
+	case pruner.ResultIncomplete, pruner.ResultFailed:
 	default:
 		v.failf("the result is %q", r.Result)
 	}
@@ -205,7 +205,7 @@ func (v *verdict) checkProgress() {
 		}
 		return
 	case v.job.MaxDuration < time.Minute && r.Reason == pruner.ReasonTimeLimit:
-		want = pruner.ResultTimeLimit
+		want = pruner.ResultIncomplete
 	}
 	if r.Result != want {
 		v.failf("the run had no fault (obstacle: %s), and it is %s (%s), not %s: %s", v.obstacle.name, r.Result, r.Reason,

@@ -1340,7 +1340,7 @@ spec:
                             type: array
                             x-kubernetes-list-type: atomic
                           problem:
-                            description: problem explains why the scan is incomplete.
+                            description: problem explains why the scan failed.
                             type: string
                           queues:
                             description: queues are the scanned queues with the oldest

@@ -18,10 +18,10 @@ import (
 
 // Exit codes of Jobs and of the CLI.
 const (
-	ExitDone      = 0
-	ExitFailure   = 1
-	ExitTimeLimit = 3 // stopped by a time limit or a signal, with work left
-	ExitRefused   = 4 // refused to start; a retry would be refused too
+	ExitDone       = 0
+	ExitFailure    = 1
+	ExitIncomplete = 3 // stopped by a time limit or a signal, with work left
+	ExitRefused    = 4 // refused to start; a retry would be refused too
 )
 
 // ExitError is an error that sets the exit code of the process.
@@ -52,8 +52,8 @@ func PruneError(report pruner.Report, err error) error {
 	switch report.Result {
 	case pruner.ResultDone:
 		return nil
-	case pruner.ResultTimeLimit:
-		return &ExitError{Code: ExitTimeLimit, Err: errors.New(report.Message)}
+	case pruner.ResultIncomplete:
+		return &ExitError{Code: ExitIncomplete, Err: errors.New(report.Message)}
 	case pruner.ResultRefused:
 		return &ExitError{Code: ExitRefused, Err: fmt.Errorf("refused: %s", report.Message)}
 	}
