@@ -20,7 +20,7 @@ import (
 //
 // +kubebuilder:validation:Type=string
 // +kubebuilder:validation:MaxLength=40
-// +kubebuilder:validation:XValidation:rule="self.matches('^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$') || (self.matches('^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$') ? duration(self) >= duration('0s') : false)",message="must be a duration such as 90s, 15m, 36h, 1d12h or 365d"
+// +kubebuilder:validation:XValidation:rule="self.matches('^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}([.][0-9]{1,9})?[hms]){0,3})$') || (self.matches('^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$') ? duration(self) >= duration('0s') : false)",message="must be a duration such as 90s, 15m, 36h, 1d12h or 365d"
 type Duration struct {
 	metav1.Duration `json:",inline"`
 }
@@ -30,14 +30,36 @@ func (d *Duration) UnmarshalJSON(content []byte) error {
 	return (*CompactDuration)(&d.Duration).UnmarshalJSON(content)
 }
 
-// CompactDuration is a duration that is written for display, such as 168h or 42h40m.
+// CompactDuration is a duration that is written for display, such as 57h, 365d or 364d18h.
 //
 // +kubebuilder:validation:Type=string
 type CompactDuration metav1.Duration
 
-// String omits trailing zero units.
+// String returns a value that a spec accepts. It uses days from three days on, and omits trailing
+// zero units.
 func (d CompactDuration) String() string {
-	text := d.Duration.String()
+	const (
+		day     = 24 * time.Hour
+		minDays = 3
+		maxDays = 99999 // the limit of Duration's pattern
+	)
+	days := int64(d.Duration / day)
+	rest := d.Duration % day
+	switch {
+	case days < minDays || days > maxDays:
+		return withoutZeroUnits(d.Duration)
+	case rest == 0:
+		return fmt.Sprintf("%dd", days)
+	case rest < time.Second: // Only h, m and s may follow days.
+		return fmt.Sprintf("%dd%ss", days, strconv.FormatFloat(rest.Seconds(), 'f', -1, 64))
+	default:
+		return fmt.Sprintf("%dd%s", days, withoutZeroUnits(rest))
+	}
+}
+
+// withoutZeroUnits returns 36h instead of 36h0m0s.
+func withoutZeroUnits(d time.Duration) string {
+	text := d.String()
 	if strings.HasSuffix(text, "m0s") {
 		text = strings.TrimSuffix(text, "0s")
 	}
@@ -76,10 +98,10 @@ func ParseDuration(text string) (time.Duration, error) {
 	return d, nil
 }
 
-// ApplicationPeriod is a duration such as 168h or 365d, or Never.
+// ApplicationPeriod is a duration such as 7d or 365d, or Never.
 //
 // +kubebuilder:validation:MaxLength=40
-// +kubebuilder:validation:XValidation:rule="self.matches('^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$') || (self.matches('^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$') ? duration(self) >= duration('0s') : self == 'Never')",message="must be Never or a duration such as 168h or 365d"
+// +kubebuilder:validation:XValidation:rule="self.matches('^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}([.][0-9]{1,9})?[hms]){0,3})$') || (self.matches('^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$') ? duration(self) >= duration('0s') : self == 'Never')",message="must be Never or a duration such as 7d or 365d"
 type ApplicationPeriod string
 
 // ApplicationNeverDeletes declares that the application deletes no records.

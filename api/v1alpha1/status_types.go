@@ -103,7 +103,7 @@ type TransportStatus struct {
 	Covered bool `json:"covered,omitempty"`
 	// window is how long after handling a message can be redelivered. It is omitted if unbounded.
 	// +optional
-	Window *metav1.Duration `json:"window,omitempty"`
+	Window *CompactDuration `json:"window,omitempty"`
 	// lastRecord is the time of the transport's newest record, accurate to an hour.
 	// +optional
 	LastRecord *metav1.Time `json:"lastRecord,omitempty"`

@@ -180,9 +180,9 @@ func (a *auditFlags) options(inbox *v1alpha1.MessagingInbox, env runconfig.Env) 
 // retentionNote says which retention the audit assumed, because Symfony may keep records for longer.
 func (a *auditFlags) retentionNote(retention time.Duration) string {
 	if len(a.files) == 0 {
-		return "That assumes Symfony's default retention of " + display.WithDays(retention) + "."
+		return "That assumes Symfony's default retention of " + display.Duration(retention) + "."
 	}
-	return "With this manifest, a record that is not renewed lasts " + display.WithDays(retention) + "."
+	return "With this manifest, a record that is not renewed lasts " + display.Duration(retention) + "."
 }
 
 // failureQueues returns the names under which a scan can report the spec's failure transports.

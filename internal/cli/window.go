@@ -251,5 +251,5 @@ func windowText(d time.Duration, bounded bool) string {
 	if !bounded {
 		return "unbounded"
 	}
-	return display.WithDays(d)
+	return display.Duration(d)
 }

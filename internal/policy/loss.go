@@ -156,7 +156,7 @@ func (r *Resource) foreignPurge(history *lossdetect.History) *v1alpha1.Warning {
 		"but Symfony or another client deleted some after %s or less. "+
 		"%s Check that inbox.retention on every worker matches spec.retention.applicationPeriod, and that no cleanup job "+
 		"deletes from the table. The warning ends once records reach an age of %s.",
-		purge.Transport, r.tableName(), display.WithDays(r.lifetime()), display.Duration(purge.Age.Truncate(time.Minute)), risk,
+		purge.Transport, r.tableName(), display.Duration(r.lifetime()), display.Duration(purge.Age.Truncate(time.Minute)), risk,
 		display.Duration(purge.RecoveryAge(r.lifetime()).Round(time.Minute)))
 	return warning
 }

@@ -16,9 +16,9 @@ import (
 func describeLimit(spec *v1alpha1.MessagingInboxSpec) string {
 	application := spec.Retention.ApplicationPeriod.Duration()
 	if spec.Retention.Period != nil && Period(spec) <= application {
-		return "spec.retention.period is " + display.WithDays(Period(spec))
+		return "spec.retention.period is " + display.Duration(Period(spec))
 	}
-	return "spec.retention.applicationPeriod is " + display.WithDays(application)
+	return "spec.retention.applicationPeriod is " + display.Duration(application)
 }
 
 // RetentionSafe reports whether the retention covers the redelivery window and its margin.
@@ -43,13 +43,13 @@ func RetentionSafe(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Req
 	case redelivery.Protects(effective, requirement, margin) && scheduleTooRare(spec):
 		return isFalse(conditionType, v1alpha1.ReasonTooShort,
 			"%s too rare to renew records before Symfony deletes them after %s. %s",
-			runsAre(spec), display.WithDays(spec.Retention.ApplicationPeriod.Duration()), scheduleAdvice(spec))
+			runsAre(spec), display.Duration(spec.Retention.ApplicationPeriod.Duration()), scheduleAdvice(spec))
 	case redelivery.Protects(effective, requirement, margin):
 		return isTrue(conditionType, v1alpha1.ReasonSucceeded, "%s and covers the %s that transport %s requires.%s%s",
-			period, display.WithDays(required), requirement.Deciding, unverifiedMaxAges(requirement), shortWindowNote(requirement))
+			period, display.Duration(required), requirement.Deciding, unverifiedMaxAges(requirement), shortWindowNote(requirement))
 	default:
 		return isFalse(conditionType, v1alpha1.ReasonTooShort, "%s, but transport %s requires %s. %s",
-			period, requirement.Deciding, display.WithDays(required), raiseAdvice(spec, requirement))
+			period, requirement.Deciding, display.Duration(required), raiseAdvice(spec, requirement))
 	}
 }
 
@@ -73,7 +73,7 @@ func (e *evaluation) longDefaultNote() string {
 	}
 	return fmt.Sprintf("Records are kept for %s. To make the table smaller, set spec.retention.period "+
 		"once every failure queue is declared and inbox lint -f runs in every deployment.",
-		display.WithDays(e.PruneAfter()))
+		display.Duration(e.PruneAfter()))
 }
 
 // symfonyFirstNote says that records can reach applicationPeriod before a run deletes them. That is safe,
@@ -84,7 +84,7 @@ func (e *evaluation) symfonyFirstNote() string {
 	if period := Period(&e.Spec); period > application {
 		return fmt.Sprintf("Symfony deletes records after %s on at least one transport. To keep them for the period of %s, "+
 			"raise its inbox.retention to %d seconds or more, then spec.retention.applicationPeriod.",
-			display.WithDays(application), display.WithDays(period), period/time.Second)
+			display.Duration(application), display.Duration(period), period/time.Second)
 	}
 	if !e.facts.Standalone {
 		return ""
@@ -145,7 +145,7 @@ func shortWindowNote(requirement redelivery.Requirement) string {
 	for _, window := range requirement.Windows {
 		if window.ShorterThan != nil {
 			return fmt.Sprintf(" Check the declared window of %s: its broker and retries alone can take %s.",
-				window.Transport, display.WithDays(redelivery.RoundUp(*window.ShorterThan)))
+				window.Transport, display.Duration(redelivery.RoundUp(*window.ShorterThan)))
 		}
 	}
 	return ""

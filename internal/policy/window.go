@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
@@ -129,7 +128,7 @@ func transportStatuses(requirement redelivery.Requirement, lastRecords map[strin
 	for _, window := range requirement.Windows {
 		status := v1alpha1.TransportStatus{Name: window.Transport, Covered: window.Covered, LastRecord: timeOrNil(lastRecords[window.Transport])}
 		if window.Bounded {
-			status.Window = &metav1.Duration{Duration: window.Duration}
+			status.Window = &v1alpha1.CompactDuration{Duration: window.Duration}
 		}
 		statuses = append(statuses, status)
 	}

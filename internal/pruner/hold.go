@@ -41,10 +41,10 @@ func (r *run) explainLimit(limit lease.Limit) {
 	nextAdvance := r.recorded.Row.NextAdvance(rule)
 	switch keeper := limit.KeptBy; {
 	case keeper != nil && keeper.Keep <= rule.Keep():
-		r.report.note("records are kept for the %s that this manifest requires", display.WithDays(keeper.Keep))
+		r.report.note("records are kept for the %s that this manifest requires", display.Duration(keeper.Keep))
 	case keeper != nil:
 		r.report.note("until %s, records are kept for the %s that an earlier or another manifest of this table requires",
-			instant(keeper.Expires()), display.WithDays(keeper.Keep))
+			instant(keeper.Expires()), display.Duration(keeper.Keep))
 		r.advice = fmt.Sprintf("If that manifest no longer runs, and none of its messages can be redelivered that late, "+
 			"run: DELETE FROM %s WHERE consumer = '%s' AND message_id LIKE '%s';",
 			r.table.name, lease.TransportName, lease.KeepPattern(keeper.Keep))

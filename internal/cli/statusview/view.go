@@ -158,7 +158,7 @@ func (v *view) retention(status *v1alpha1.RetentionStatus) {
 func (v *view) longPeriod(spec *v1alpha1.MessagingInboxSpec) {
 	application := spec.Retention.ApplicationPeriod.Duration()
 	if policy.Period(spec) > application {
-		v.row("", "Symfony deletes records after "+display.WithDays(application)+" on at least one transport.")
+		v.row("", "Symfony deletes records after "+display.Duration(application)+" on at least one transport.")
 	}
 }
 
@@ -188,7 +188,7 @@ func (v *view) transports(transports []v1alpha1.TransportStatus) {
 		if t.Covered {
 			inbox = "yes"
 		}
-		v.row(t.Name, inbox, length((*v1alpha1.CompactDuration)(t.Window)), v.when(t.LastRecord))
+		v.row(t.Name, inbox, length(t.Window), v.when(t.LastRecord))
 	}
 }
 

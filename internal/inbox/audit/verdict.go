@@ -91,7 +91,7 @@ func evaluate(m queuescan.Message, e evidence) Finding {
 	case sentAfter(e.scannedSince):
 		return Finding{Verdict: NoRecord}
 	case e.now.Sub(sent) >= certainRetention(e.retention)-clockSkew:
-		return unknown("The message is older than " + display.WithDays(certainRetention(e.retention)) +
+		return unknown("The message is older than " + display.Duration(certainRetention(e.retention)) +
 			", and runs are not known to have scanned its queue ever since, so its record may have been deleted.")
 	// An older record shows that the inbox was in use when the message was sent, and has not been
 	// emptied or purged that far since. Renewal cannot fake this, because it makes records younger.

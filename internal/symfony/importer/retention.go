@@ -65,8 +65,8 @@ func RetentionsOf(config *messenger.Configuration, inbox messenger.Inbox) (reten
 // Advice says how to raise a shorter retention to the longest.
 func (r Retentions) Advice(shorter Retention) string {
 	return fmt.Sprintf("%q keeps records for only %s. Give it the same retention as %q: %d seconds, or %s.",
-		shorter.Transport, display.WithDays(shorter.Duration),
-		r.Longest.Transport, r.Longest.Duration/time.Second, display.WithDays(r.Longest.Duration))
+		shorter.Transport, display.Duration(shorter.Duration),
+		r.Longest.Transport, r.Longest.Duration/time.Second, display.Duration(r.Longest.Duration))
 }
 
 // importRetention sets applicationPeriod to the shortest retention, before which records must be renewed.

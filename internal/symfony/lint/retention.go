@@ -115,7 +115,7 @@ var periodExceedsRetention = &Rule{
 			longest := retentions.Longest
 			if period := policy.Period(spec.MessagingInboxSpec); period > longest.Duration {
 				report(longest.Value.At, "%q keeps records for %s, but spec.retention.period is %s",
-					longest.Transport, display.WithDays(longest.Duration), display.WithDays(period))
+					longest.Transport, display.Duration(longest.Duration), display.Duration(period))
 			}
 		}
 	},
@@ -146,7 +146,7 @@ var periodBetweenRetentions = &Rule{
 			longest := retentions.Longest
 			if retentions.Shortest.Duration < period && period < longest.Duration {
 				report(longest.Value.At, "%q keeps records for %s, but they are pruned after %s",
-					longest.Transport, display.WithDays(longest.Duration), display.WithDays(period))
+					longest.Transport, display.Duration(longest.Duration), display.Duration(period))
 			}
 		}
 	},
