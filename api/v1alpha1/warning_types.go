@@ -4,8 +4,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// AcknowledgeAnnotation ends the warning whose id is the annotation's value. kubectl inbox
-// acknowledge sets it. An id names one event, so a value that stays in place covers no later one.
+// AcknowledgeAnnotation ends the warning whose id is the annotation's value. An id names one
+// event, so a value that stays in place covers no later one.
 const AcknowledgeAnnotation = "messaginginbox.dev/acknowledge"
 
 // Warning describes an event or evidence that puts records at risk. It does not affect Ready.
@@ -24,8 +24,8 @@ type Warning struct {
 	// until is when the warning ends by itself. If unset, the message says what ends it.
 	// +optional
 	Until *metav1.Time `json:"until,omitempty"`
-	// id identifies the event for kubectl inbox acknowledge. It is unset if the warning describes the
-	// present, and so ends with its cause.
+	// id identifies the event for the annotation messaginginbox.dev/acknowledge. It is unset if the
+	// warning describes the present, and so ends with its cause.
 	// +optional
 	ID string `json:"id,omitempty"`
 }

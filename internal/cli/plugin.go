@@ -67,7 +67,6 @@ connection flags, such as --as and --server.`,
 		newStatusCommand(),
 		newClusterWindowCommand(),
 		newPruneNowCommand(),
-		newAcknowledgeCommand(),
 		newSuspendCommand(),
 		newResumeCommand(),
 	)

@@ -71,7 +71,7 @@ func (s stream) clean(text string) string {
 // copyable matches the commands and the YAML that messages offer for copying.
 var copyable = regexp.MustCompile(strings.Join([]string{
 	`(?m)^(run: |  kubectl |  INBOX_\w+=).*`,
-	`kubectl inbox acknowledge -n \S+ \S+ \S+`,
+	`kubectl annotate --overwrite -n \S+ \S+ \S+`,
 	`(kubectl )?inbox [a-z-]+( \S+)? -[fn] \S+( --[a-z][a-z-]*)*`,
 	`inbox (audit|check|drill|grants|import|lint|migrate|prune|window)( --?[a-z][a-z-]*)*`,
 	`--ignore \S+`,

@@ -2,6 +2,8 @@ package policy
 
 import (
 	"fmt"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
 )
 
 // wording holds the advice that depends on the reader. The user of a manifest without a cluster has no
@@ -39,7 +41,8 @@ func (r *Resource) wording() wording {
 
 // acknowledgeCommand returns the command that ends a warning early.
 func (r *Resource) acknowledgeCommand(id string) string {
-	return fmt.Sprintf("kubectl inbox acknowledge -n %s %s %s", r.Namespace, r.Name, id)
+	return fmt.Sprintf("kubectl annotate --overwrite -n %s messaginginbox/%s %s=%s",
+		r.Namespace, r.Name, v1alpha1.AcknowledgeAnnotation, id)
 }
 
 // offerAcknowledge inserts acknowledgeCommand at the %s of offer. It returns "" if the reader cannot run
