@@ -42,8 +42,8 @@ func snapshotOf(d *policy.Decision, now time.Time) *metrics.Snapshot {
 		snapshot.ApplicationPeriod = new(period.Duration())
 	}
 	if evaluated := status.Retention; evaluated != nil {
-		snapshot.Required = duration((*metav1.Duration)(evaluated.Required))
-		snapshot.PruneAfter = duration((*metav1.Duration)(evaluated.PruneAfter))
+		snapshot.Required = duration(evaluated.Required)
+		snapshot.PruneAfter = duration(evaluated.PruneAfter)
 	}
 	for i := range status.Conditions {
 		snapshot.Conditions[status.Conditions[i].Type] = statusNumber(status.Conditions[i].Status)
@@ -58,7 +58,7 @@ func snapshotOf(d *policy.Decision, now time.Time) *metrics.Snapshot {
 			snapshot.Pruning.LastEnd = run.CompletedAt.Time
 			snapshot.Pruning.LastCutoff = instant(run.Cutoff)
 			snapshot.Pruning.LastComplete = new(run.Result == v1alpha1.RunDone && run.Cutoff != nil)
-			snapshot.Pruning.LastDuration = duration(run.Duration)
+			snapshot.Pruning.LastDuration = duration((*v1alpha1.CompactDuration)(run.Duration))
 		}
 	}
 	snapshot.Pruning.BehindSince = d.State.BehindSince
@@ -201,7 +201,7 @@ func instant(t *metav1.Time) time.Time {
 	return t.Time
 }
 
-func duration(d *metav1.Duration) *time.Duration {
+func duration(d *v1alpha1.CompactDuration) *time.Duration {
 	if d == nil {
 		return nil
 	}

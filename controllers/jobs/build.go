@@ -242,7 +242,7 @@ func (t Template) podSpec(spec v1alpha1.JobSpec, config runconfig.Config) corev1
 		EnableServiceLinks:           new(false),
 		ServiceAccountName:           spec.ServiceAccountName,
 		NodeSelector:                 spec.NodeSelector,
-Affinity: affinity(spec.NodeAffinity),
+		Affinity:                     affinity(spec.NodeAffinity),
 		Tolerations:                  spec.Tolerations,
 		PriorityClassName:            t.PriorityClassName,
 		ImagePullSecrets:             spec.ImagePullSecrets,

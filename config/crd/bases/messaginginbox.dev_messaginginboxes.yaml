@@ -319,148 +319,366 @@ spec:
                   transports that set failureTransport. If neither is set, the redelivery window is unknown and
                   no retention is safe.
                 type: boolean
+              job:
+                description: |-
+                  job configures the pods of the pruning and migration Jobs. The operator's --job-defaults flag
+                  sets defaults for all resources.
+                properties:
+                  imagePullSecrets:
+                    description: imagePullSecrets of the pod.
+                    items:
+                      description: |-
+                        LocalObjectReference contains enough information to let you locate the
+                        referenced object inside the same namespace.
+                      properties:
+                        name:
+                          default: ""
+                          description: |-
+                            Name of the referent.
+                            This field is effectively required, but due to backwards compatibility is
+                            allowed to be empty. Instances of this type with an empty value here are
+                            almost certainly wrong.
+                            More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                          type: string
+                      type: object
+                      x-kubernetes-map-type: atomic
+                    maxItems: 16
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
+                  nodeAffinity:
+                    description: nodeAffinity of the pod.
+                    properties:
+                      preferredDuringSchedulingIgnoredDuringExecution:
+                        description: |-
+                          The scheduler will prefer to schedule pods to nodes that satisfy
+                          the affinity expressions specified by this field, but it may choose
+                          a node that violates one or more of the expressions. The node that is
+                          most preferred is the one with the greatest sum of weights, i.e.
+                          for each node that meets all of the scheduling requirements (resource
+                          request, requiredDuringScheduling affinity expressions, etc.),
+                          compute a sum by iterating through the elements of this field and adding
+                          "weight" to the sum if the node matches the corresponding matchExpressions; the
+                          node(s) with the highest sum are the most preferred.
+                        items:
+                          description: |-
+                            An empty preferred scheduling term matches all objects with implicit weight 0
+                            (i.e. it's a no-op). A null preferred scheduling term matches no objects (i.e. is also a no-op).
+                          properties:
+                            preference:
+                              description: A node selector term, associated with the
+                                corresponding weight.
+                              properties:
+                                matchExpressions:
+                                  description: A list of node selector requirements
+                                    by node's labels.
+                                  items:
+                                    description: |-
+                                      A node selector requirement is a selector that contains values, a key, and an operator
+                                      that relates the key and values.
+                                    properties:
+                                      key:
+                                        description: The label key that the selector
+                                          applies to.
+                                        type: string
+                                      operator:
+                                        description: |-
+                                          Represents a key's relationship to a set of values.
+                                          Valid operators are In, NotIn, Exists, DoesNotExist. Gt, and Lt.
+                                        type: string
+                                      values:
+                                        description: |-
+                                          An array of string values. If the operator is In or NotIn,
+                                          the values array must be non-empty. If the operator is Exists or DoesNotExist,
+                                          the values array must be empty. If the operator is Gt or Lt, the values
+                                          array must have a single element, which will be interpreted as an integer.
+                                          This array is replaced during a strategic merge patch.
+                                        items:
+                                          type: string
+                                        type: array
+                                        x-kubernetes-list-type: atomic
+                                    required:
+                                    - key
+                                    - operator
+                                    type: object
+                                  type: array
+                                  x-kubernetes-list-type: atomic
+                                matchFields:
+                                  description: A list of node selector requirements
+                                    by node's fields.
+                                  items:
+                                    description: |-
+                                      A node selector requirement is a selector that contains values, a key, and an operator
+                                      that relates the key and values.
+                                    properties:
+                                      key:
+                                        description: The label key that the selector
+                                          applies to.
+                                        type: string
+                                      operator:
+                                        description: |-
+                                          Represents a key's relationship to a set of values.
+                                          Valid operators are In, NotIn, Exists, DoesNotExist. Gt, and Lt.
+                                        type: string
+                                      values:
+                                        description: |-
+                                          An array of string values. If the operator is In or NotIn,
+                                          the values array must be non-empty. If the operator is Exists or DoesNotExist,
+                                          the values array must be empty. If the operator is Gt or Lt, the values
+                                          array must have a single element, which will be interpreted as an integer.
+                                          This array is replaced during a strategic merge patch.
+                                        items:
+                                          type: string
+                                        type: array
+                                        x-kubernetes-list-type: atomic
+                                    required:
+                                    - key
+                                    - operator
+                                    type: object
+                                  type: array
+                                  x-kubernetes-list-type: atomic
+                              type: object
+                              x-kubernetes-map-type: atomic
+                            weight:
+                              description: Weight associated with matching the corresponding
+                                nodeSelectorTerm, in the range 1-100.
+                              format: int32
+                              type: integer
+                          required:
+                          - preference
+                          - weight
+                          type: object
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      requiredDuringSchedulingIgnoredDuringExecution:
+                        description: |-
+                          If the affinity requirements specified by this field are not met at
+                          scheduling time, the pod will not be scheduled onto the node.
+                          If the affinity requirements specified by this field cease to be met
+                          at some point during pod execution (e.g. due to an update), the system
+                          may or may not try to eventually evict the pod from its node.
+                        properties:
+                          nodeSelectorTerms:
+                            description: Required. A list of node selector terms.
+                              The terms are ORed.
+                            items:
+                              description: |-
+                                A null or empty node selector term matches no objects. The requirements of
+                                them are ANDed.
+                                The TopologySelectorTerm type implements a subset of the NodeSelectorTerm.
+                              properties:
+                                matchExpressions:
+                                  description: A list of node selector requirements
+                                    by node's labels.
+                                  items:
+                                    description: |-
+                                      A node selector requirement is a selector that contains values, a key, and an operator
+                                      that relates the key and values.
+                                    properties:
+                                      key:
+                                        description: The label key that the selector
+                                          applies to.
+                                        type: string
+                                      operator:
+                                        description: |-
+                                          Represents a key's relationship to a set of values.
+                                          Valid operators are In, NotIn, Exists, DoesNotExist. Gt, and Lt.
+                                        type: string
+                                      values:
+                                        description: |-
+                                          An array of string values. If the operator is In or NotIn,
+                                          the values array must be non-empty. If the operator is Exists or DoesNotExist,
+                                          the values array must be empty. If the operator is Gt or Lt, the values
+                                          array must have a single element, which will be interpreted as an integer.
+                                          This array is replaced during a strategic merge patch.
+                                        items:
+                                          type: string
+                                        type: array
+                                        x-kubernetes-list-type: atomic
+                                    required:
+                                    - key
+                                    - operator
+                                    type: object
+                                  type: array
+                                  x-kubernetes-list-type: atomic
+                                matchFields:
+                                  description: A list of node selector requirements
+                                    by node's fields.
+                                  items:
+                                    description: |-
+                                      A node selector requirement is a selector that contains values, a key, and an operator
+                                      that relates the key and values.
+                                    properties:
+                                      key:
+                                        description: The label key that the selector
+                                          applies to.
+                                        type: string
+                                      operator:
+                                        description: |-
+                                          Represents a key's relationship to a set of values.
+                                          Valid operators are In, NotIn, Exists, DoesNotExist. Gt, and Lt.
+                                        type: string
+                                      values:
+                                        description: |-
+                                          An array of string values. If the operator is In or NotIn,
+                                          the values array must be non-empty. If the operator is Exists or DoesNotExist,
+                                          the values array must be empty. If the operator is Gt or Lt, the values
+                                          array must have a single element, which will be interpreted as an integer.
+                                          This array is replaced during a strategic merge patch.
+                                        items:
+                                          type: string
+                                        type: array
+                                        x-kubernetes-list-type: atomic
+                                    required:
+                                    - key
+                                    - operator
+                                    type: object
+                                  type: array
+                                  x-kubernetes-list-type: atomic
+                              type: object
+                              x-kubernetes-map-type: atomic
+                            type: array
+                            x-kubernetes-list-type: atomic
+                        required:
+                        - nodeSelectorTerms
+                        type: object
+                        x-kubernetes-map-type: atomic
+                    type: object
+                  nodeSelector:
+                    additionalProperties:
+                      type: string
+                    description: nodeSelector of the pod.
+                    type: object
+                  podAnnotations:
+                    additionalProperties:
+                      type: string
+                    description: podAnnotations are added to the pod.
+                    type: object
+                  podLabels:
+                    additionalProperties:
+                      type: string
+                    description: |-
+                      podLabels are added to the Job and its pod. Of the operator's own labels, they can replace only
+                      app.kubernetes.io/name.
+                    type: object
+                  resources:
+                    description: |-
+                      resources of the pod's container. They are merged key by key with the defaults: requests of
+                      10m CPU and 32Mi memory, and limits of 1 CPU and 128Mi memory.
+                    properties:
+                      limits:
+                        additionalProperties:
+                          allOf:
+                          - pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          - pattern: ^[0-9]+([.][0-9]+)?([numkMGTPE]|[KMGTPE]i)?$
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          description: Quantity is a non-negative number with an optional
+                            suffix, such as 20Gi, 100m or 1.5.
+                          maxLength: 32
+                          x-kubernetes-int-or-string: true
+                          x-kubernetes-validations:
+                          - message: must not be negative
+                            rule: type(self) != int || self >= 0
+                        description: limits are the maximum resources that the container
+                          may use.
+                        maxProperties: 16
+                        type: object
+                      requests:
+                        additionalProperties:
+                          allOf:
+                          - pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          - pattern: ^[0-9]+([.][0-9]+)?([numkMGTPE]|[KMGTPE]i)?$
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          description: Quantity is a non-negative number with an optional
+                            suffix, such as 20Gi, 100m or 1.5.
+                          maxLength: 32
+                          x-kubernetes-int-or-string: true
+                          x-kubernetes-validations:
+                          - message: must not be negative
+                            rule: type(self) != int || self >= 0
+                        description: requests are the resources reserved for the container.
+                        maxProperties: 16
+                        type: object
+                    type: object
+                  serviceAccountName:
+                    description: 'serviceAccountName of the pod. Its token is never
+                      mounted. Default: default.'
+                    maxLength: 253
+                    pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*)?$
+                    type: string
+                  tolerations:
+                    description: tolerations of the pod.
+                    items:
+                      description: |-
+                        The pod this Toleration is attached to tolerates any taint that matches
+                        the triple <key,value,effect> using the matching operator <operator>.
+                      properties:
+                        effect:
+                          description: |-
+                            Effect indicates the taint effect to match. Empty means match all taint effects.
+                            When specified, allowed values are NoSchedule, PreferNoSchedule and NoExecute.
+                          type: string
+                        key:
+                          description: |-
+                            Key is the taint key that the toleration applies to. Empty means match all taint keys.
+                            If the key is empty, operator must be Exists; this combination means to match all values and all keys.
+                          type: string
+                        operator:
+                          description: |-
+                            Operator represents a key's relationship to the value.
+                            Valid operators are Exists, Equal, Lt, and Gt. Defaults to Equal.
+                            Exists is equivalent to wildcard for value, so that a pod can
+                            tolerate all taints of a particular category.
+                            Lt and Gt perform numeric comparisons (requires feature gate TaintTolerationComparisonOperators).
+                          type: string
+                        tolerationSeconds:
+                          description: |-
+                            TolerationSeconds represents the period of time the toleration (which must be
+                            of effect NoExecute, otherwise this field is ignored) tolerates the taint. By default,
+                            it is not set, which means tolerate the taint forever (do not evict). Zero and
+                            negative values will be treated as 0 (evict immediately) by the system.
+                          format: int64
+                          type: integer
+                        value:
+                          description: |-
+                            Value is the taint value the toleration matches to.
+                            If the operator is Exists, the value should be empty, otherwise just a regular string.
+                          type: string
+                      type: object
+                    maxItems: 64
+                    type: array
+                    x-kubernetes-list-type: atomic
+                type: object
+              migration:
+                default: {}
+                description: migration configures the table's migrations.
+                properties:
+                  approvedPlan:
+                    description: |-
+                      approvedPlan is the digest of the plan that may be applied under policy Plan: the
+                      value of status.schema.plan.digest.
+                    pattern: ^sha256:[0-9a-f]{64}$
+                    type: string
+                  policy:
+                    default: Apply
+                    description: |-
+                      policy is Apply (the operator applies its additive plan), Plan (it waits for
+                      approvedPlan) or Verify (the application's migrations own the table). Default: Apply.
+                    enum:
+                    - Apply
+                    - Plan
+                    - Verify
+                    type: string
+                type: object
               pruning:
                 default: {}
                 description: pruning configures the deletion of expired records.
                 properties:
-                  job:
-                    description: |-
-                      job configures the pods of the operator's Jobs. The operator's --job-defaults flag sets
-                      defaults for all resources.
-                    properties:
-                      imagePullSecrets:
-                        description: imagePullSecrets of the pod.
-                        items:
-                          description: |-
-                            LocalObjectReference contains enough information to let you locate the
-                            referenced object inside the same namespace.
-                          properties:
-                            name:
-                              default: ""
-                              description: |-
-                                Name of the referent.
-                                This field is effectively required, but due to backwards compatibility is
-                                allowed to be empty. Instances of this type with an empty value here are
-                                almost certainly wrong.
-                                More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
-                              type: string
-                          type: object
-                          x-kubernetes-map-type: atomic
-                        maxItems: 16
-                        type: array
-                        x-kubernetes-list-map-keys:
-                        - name
-                        x-kubernetes-list-type: map
-                      nodeSelector:
-                        additionalProperties:
-                          type: string
-                        description: nodeSelector of the pod.
-                        type: object
-                      podAnnotations:
-                        additionalProperties:
-                          type: string
-                        description: podAnnotations are added to the pod.
-                        type: object
-                      podLabels:
-                        additionalProperties:
-                          type: string
-                        description: |-
-                          podLabels are added to the Job and its pod. Of the operator's own labels, they can replace only
-                          app.kubernetes.io/name.
-                        type: object
-                      resources:
-                        description: |-
-                          resources of the pod's container. They are merged key by key with the defaults: requests of
-                          10m CPU and 32Mi memory, and limits of 1 CPU and 128Mi memory.
-                        properties:
-                          limits:
-                            additionalProperties:
-                              allOf:
-                              - pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
-                              - pattern: ^[0-9]+([.][0-9]+)?([numkMGTPE]|[KMGTPE]i)?$
-                              anyOf:
-                              - type: integer
-                              - type: string
-                              description: Quantity is a non-negative number with
-                                an optional suffix, such as 20Gi, 100m or 1.5.
-                              maxLength: 32
-                              x-kubernetes-int-or-string: true
-                              x-kubernetes-validations:
-                              - message: must not be negative
-                                rule: type(self) != int || self >= 0
-                            description: limits are the maximum resources that the
-                              container may use.
-                            maxProperties: 16
-                            type: object
-                          requests:
-                            additionalProperties:
-                              allOf:
-                              - pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
-                              - pattern: ^[0-9]+([.][0-9]+)?([numkMGTPE]|[KMGTPE]i)?$
-                              anyOf:
-                              - type: integer
-                              - type: string
-                              description: Quantity is a non-negative number with
-                                an optional suffix, such as 20Gi, 100m or 1.5.
-                              maxLength: 32
-                              x-kubernetes-int-or-string: true
-                              x-kubernetes-validations:
-                              - message: must not be negative
-                                rule: type(self) != int || self >= 0
-                            description: requests are the resources reserved for the
-                              container.
-                            maxProperties: 16
-                            type: object
-                        type: object
-                      serviceAccountName:
-                        description: 'serviceAccountName of the pod. Its token is
-                          never mounted. Default: default.'
-                        maxLength: 253
-                        pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*)?$
-                        type: string
-                      tolerations:
-                        description: tolerations of the pod.
-                        items:
-                          description: |-
-                            The pod this Toleration is attached to tolerates any taint that matches
-                            the triple <key,value,effect> using the matching operator <operator>.
-                          properties:
-                            effect:
-                              description: |-
-                                Effect indicates the taint effect to match. Empty means match all taint effects.
-                                When specified, allowed values are NoSchedule, PreferNoSchedule and NoExecute.
-                              type: string
-                            key:
-                              description: |-
-                                Key is the taint key that the toleration applies to. Empty means match all taint keys.
-                                If the key is empty, operator must be Exists; this combination means to match all values and all keys.
-                              type: string
-                            operator:
-                              description: |-
-                                Operator represents a key's relationship to the value.
-                                Valid operators are Exists, Equal, Lt, and Gt. Defaults to Equal.
-                                Exists is equivalent to wildcard for value, so that a pod can
-                                tolerate all taints of a particular category.
-                                Lt and Gt perform numeric comparisons (requires feature gate TaintTolerationComparisonOperators).
-                              type: string
-                            tolerationSeconds:
-                              description: |-
-                                TolerationSeconds represents the period of time the toleration (which must be
-                                of effect NoExecute, otherwise this field is ignored) tolerates the taint. By default,
-                                it is not set, which means tolerate the taint forever (do not evict). Zero and
-                                negative values will be treated as 0 (evict immediately) by the system.
-                              format: int64
-                              type: integer
-                            value:
-                              description: |-
-                                Value is the taint value the toleration matches to.
-                                If the operator is Exists, the value should be empty, otherwise just a regular string.
-                              type: string
-                          type: object
-                        maxItems: 64
-                        type: array
-                        x-kubernetes-list-type: atomic
-                    type: object
                   maxDuration:
                     default: 10m
                     description: |-
@@ -474,7 +692,7 @@ spec:
                         >= duration(''1s'') && duration(self) <= duration(''24h'')'
                     - message: must be a duration such as 90s, 15m, 36h, 1d12h or
                         365d
-                      rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                      rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}([.][0-9]{1,9})?[hms]){0,3})$'')
                         || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                         ? duration(self) >= duration(''0s'') : false)'
                   maxReplicaLag:
@@ -490,7 +708,7 @@ spec:
                         > duration(''0s'')'
                     - message: must be a duration such as 90s, 15m, 36h, 1d12h or
                         365d
-                      rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                      rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}([.][0-9]{1,9})?[hms]){0,3})$'')
                         || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                         ? duration(self) >= duration(''0s'') : false)'
                   schedule:
@@ -544,7 +762,7 @@ spec:
                     x-kubernetes-validations:
                     - message: must be a duration such as 90s, 15m, 36h, 1d12h or
                         365d
-                      rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                      rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}([.][0-9]{1,9})?[hms]){0,3})$'')
                         || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                         ? duration(self) >= duration(''0s'') : false)'
                   maxHandlerTime:
@@ -557,7 +775,7 @@ spec:
                     x-kubernetes-validations:
                     - message: must be a duration such as 90s, 15m, 36h, 1d12h or
                         365d
-                      rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                      rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}([.][0-9]{1,9})?[hms]){0,3})$'')
                         || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                         ? duration(self) >= duration(''0s'') : false)'
                   maxWorkerHang:
@@ -569,7 +787,7 @@ spec:
                     x-kubernetes-validations:
                     - message: must be a duration such as 90s, 15m, 36h, 1d12h or
                         365d
-                      rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                      rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}([.][0-9]{1,9})?[hms]){0,3})$'')
                         || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                         ? duration(self) >= duration(''0s'') : false)'
                 type: object
@@ -585,8 +803,8 @@ spec:
                     maxLength: 40
                     type: string
                     x-kubernetes-validations:
-                    - message: must be Never or a duration such as 168h or 365d
-                      rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                    - message: must be Never or a duration such as 7d or 365d
+                      rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}([.][0-9]{1,9})?[hms]){0,3})$'')
                         || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                         ? duration(self) >= duration(''0s'') : self == ''Never'')'
                   marginPercent:
@@ -607,7 +825,7 @@ spec:
                     x-kubernetes-validations:
                     - message: must be a duration such as 90s, 15m, 36h, 1d12h or
                         365d
-                      rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                      rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}([.][0-9]{1,9})?[hms]){0,3})$'')
                         || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                         ? duration(self) >= duration(''0s'') : false)'
                 type: object
@@ -617,27 +835,6 @@ spec:
                   reason: FieldValueRequired
                   rule: has(self.period) || !has(self.applicationPeriod) || self.applicationPeriod
                     != 'Never'
-              schema:
-                default: {}
-                description: schema configures the table's migrations.
-                properties:
-                  approvedPlan:
-                    description: |-
-                      approvedPlan is the digest of the plan that may be applied under policy Plan: the
-                      value of status.schema.plan.digest.
-                    pattern: ^sha256:[0-9a-f]{64}$
-                    type: string
-                  policy:
-                    default: Apply
-                    description: |-
-                      policy is Apply (the operator applies its additive plan), Plan (it waits for
-                      approvedPlan) or Verify (the application's migrations own the table). Default: Apply.
-                    enum:
-                    - Apply
-                    - Plan
-                    - Verify
-                    type: string
-                type: object
               suspend:
                 description: |-
                   suspend stops migrations, deletion and renewal, so Symfony may delete the records of
@@ -831,7 +1028,7 @@ spec:
                           x-kubernetes-validations:
                           - message: must be a duration such as 90s, 15m, 36h, 1d12h
                               or 365d
-                            rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                            rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}([.][0-9]{1,9})?[hms]){0,3})$'')
                               || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                               ? duration(self) >= duration(''0s'') : false)'
                         claimInterval:
@@ -842,7 +1039,7 @@ spec:
                           x-kubernetes-validations:
                           - message: must be a duration such as 90s, 15m, 36h, 1d12h
                               or 365d
-                            rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                            rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}([.][0-9]{1,9})?[hms]){0,3})$'')
                               || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                               ? duration(self) >= duration(''0s'') : false)'
                         consumerTimeout:
@@ -853,7 +1050,7 @@ spec:
                           x-kubernetes-validations:
                           - message: must be a duration such as 90s, 15m, 36h, 1d12h
                               or 365d
-                            rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                            rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}([.][0-9]{1,9})?[hms]){0,3})$'')
                               || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                               ? duration(self) >= duration(''0s'') : false)'
                         heartbeat:
@@ -864,7 +1061,7 @@ spec:
                           x-kubernetes-validations:
                           - message: must be a duration such as 90s, 15m, 36h, 1d12h
                               or 365d
-                            rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                            rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}([.][0-9]{1,9})?[hms]){0,3})$'')
                               || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                               ? duration(self) >= duration(''0s'') : false)'
                         maxAge:
@@ -877,7 +1074,7 @@ spec:
                           x-kubernetes-validations:
                           - message: must be a duration such as 90s, 15m, 36h, 1d12h
                               or 365d
-                            rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                            rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}([.][0-9]{1,9})?[hms]){0,3})$'')
                               || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                               ? duration(self) >= duration(''0s'') : false)'
                         maxHandlerTime:
@@ -889,7 +1086,7 @@ spec:
                           x-kubernetes-validations:
                           - message: must be a duration such as 90s, 15m, 36h, 1d12h
                               or 365d
-                            rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                            rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}([.][0-9]{1,9})?[hms]){0,3})$'')
                               || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                               ? duration(self) >= duration(''0s'') : false)'
                         maxPending:
@@ -908,7 +1105,7 @@ spec:
                           x-kubernetes-validations:
                           - message: must be a duration such as 90s, 15m, 36h, 1d12h
                               or 365d
-                            rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                            rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}([.][0-9]{1,9})?[hms]){0,3})$'')
                               || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                               ? duration(self) >= duration(''0s'') : false)'
                         replayWindow:
@@ -920,7 +1117,7 @@ spec:
                           x-kubernetes-validations:
                           - message: must be a duration such as 90s, 15m, 36h, 1d12h
                               or 365d
-                            rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                            rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}([.][0-9]{1,9})?[hms]){0,3})$'')
                               || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                               ? duration(self) >= duration(''0s'') : false)'
                         retryStrategy:
@@ -935,7 +1132,7 @@ spec:
                               x-kubernetes-validations:
                               - message: must be a duration such as 90s, 15m, 36h,
                                   1d12h or 365d
-                                rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                                rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}([.][0-9]{1,9})?[hms]){0,3})$'')
                                   || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                                   ? duration(self) >= duration(''0s'') : false)'
                             jitter:
@@ -956,7 +1153,7 @@ spec:
                               x-kubernetes-validations:
                               - message: must be a duration such as 90s, 15m, 36h,
                                   1d12h or 365d
-                                rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                                rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}([.][0-9]{1,9})?[hms]){0,3})$'')
                                   || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                                   ? duration(self) >= duration(''0s'') : false)'
                             maxRetries:
@@ -975,7 +1172,7 @@ spec:
                               x-kubernetes-validations:
                               - message: must be a duration such as 90s, 15m, 36h,
                                   1d12h or 365d
-                                rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                                rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}([.][0-9]{1,9})?[hms]){0,3})$'')
                                   || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                                   ? duration(self) >= duration(''0s'') : false)'
                             multiplier:
@@ -1011,7 +1208,7 @@ spec:
                           x-kubernetes-validations:
                           - message: must be a duration such as 90s, 15m, 36h, 1d12h
                               or 365d
-                            rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                            rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}([.][0-9]{1,9})?[hms]){0,3})$'')
                               || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                               ? duration(self) >= duration(''0s'') : false)'
                         visibilityTimeout:
@@ -1023,7 +1220,7 @@ spec:
                           x-kubernetes-validations:
                           - message: must be a duration such as 90s, 15m, 36h, 1d12h
                               or 365d
-                            rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                            rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}([.][0-9]{1,9})?[hms]){0,3})$'')
                               || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                               ? duration(self) >= duration(''0s'') : false)'
                         window:
@@ -1037,7 +1234,7 @@ spec:
                           x-kubernetes-validations:
                           - message: must be a duration such as 90s, 15m, 36h, 1d12h
                               or 365d
-                            rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                            rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}([.][0-9]{1,9})?[hms]){0,3})$'')
                               || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                               ? duration(self) >= duration(''0s'') : false)'
                       type: object
@@ -1289,7 +1486,7 @@ spec:
                         description: result of the run.
                         enum:
                         - Done
-                        - TimeLimit
+                        - Incomplete
                         - Refused
                         - Failed
                         - Stopped
@@ -1622,8 +1819,8 @@ spec:
                       type: boolean
                     id:
                       description: |-
-                        id identifies the event for kubectl inbox acknowledge. It is unset if the warning describes the
-                        present, and so ends with its cause.
+                        id identifies the event for the annotation messaginginbox.dev/acknowledge. It is unset if the
+                        warning describes the present, and so ends with its cause.
                       type: string
                     message:
                       description: message gives the fact and the next step.
