@@ -23,6 +23,7 @@ var apiExample string
 var kubernetesTypes = map[string]string{
 	"conditions":       "list of Condition",
 	"imagePullSecrets": "list of LocalObjectReference",
+	"nodeAffinity":     "NodeAffinity",
 	"resources":        "ResourceRequirements",
 	"tolerations":      "list of Toleration",
 }
