@@ -14,8 +14,8 @@ spec:
     secretRef:
       name: newsletter-database
   retention:
-    period: 168h
-    applicationPeriod: 168h
+    period: 7d
+    applicationPeriod: 7d
   transports:
   - name: newsletter
     type: amqp
@@ -24,4 +24,4 @@ spec:
     type: amqp
     inbox: false
     redelivery:
-      maxAge: 336h # two weeks
+      maxAge: 14d # two weeks

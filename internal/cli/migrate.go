@@ -37,9 +37,9 @@ operator does: it creates the table or builds an index concurrently. It drops
 only an invalid index that an interrupted build left behind. It names each step
 on standard error before the step starts.
 
-spec.migration.policy, spec.migration.approvedPlan and spec.suspend decide whether the
-plan may be applied. The connection URL comes from the environment variable
-` + databaseURLVariable + `.
+spec.migration.policy, spec.migration.approvedPlan and spec.suspend decide
+whether the plan may be applied. The connection URL comes from the environment
+variable ` + databaseURLVariable + `.
 
 ` + fallbackHelp + `
 
