@@ -85,6 +85,7 @@ func parseJobSpec(t *testing.T, text string) (spec v1alpha1.JobSpec) {
 
 // everySetting has a value for each field of spec.job.
 const everySetting = `{resources: {limits: {memory: 256Mi}}, nodeSelector: {pool: batch}, tolerations: [{key: batch}],
+  nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchExpressions: [{key: spot}]}]}},
   serviceAccountName: jobs, imagePullSecrets: [{name: registry}],
   podLabels: {mesh: disabled}, podAnnotations: {owner: platform}}`
 
@@ -101,6 +102,8 @@ func TestTemplate_AppliesToAllJobs(t *testing.T) {
 		must.EqualList(t, config.Network.AllowedHosts, template.Network.AllowedHosts)
 		must.Equal(t, config.ConnectWait.Duration, connectWait)
 		must.Equal(t, pod.Spec.Tolerations[0].Key, "batch")
+		must.Equal(t, reflect.DeepEqual(pod.Spec.Affinity, &corev1.Affinity{NodeAffinity: template.Defaults.NodeAffinity}), true,
+			"the pod has the node affinity")
 		must.Equal(t, pod.Spec.ImagePullSecrets[0].Name, "registry")
 		must.Equal(t, pod.Spec.PriorityClassName, "low")
 		must.Equal(t, pod.Labels["mesh"], "disabled")
@@ -166,6 +169,7 @@ func TestTemplate_SpecOverridesDefaults(t *testing.T) {
 		must.Equal(t, value.IsZero(), field.Name == "Resources", field.Name, "has no default")
 	}
 	declared := parseJobSpec(t, `{resources: {limits: {memory: 1Gi}}, nodeSelector: {disk: ssd}, tolerations: [],
+  nodeAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [{weight: 1}]},
   serviceAccountName: own, imagePullSecrets: [{name: own}],
   podLabels: {team: shop}, podAnnotations: {owner: shop}}`)
 	want := declared

@@ -144,7 +144,7 @@ func (a *auditFlags) options(inbox *v1alpha1.MessagingInbox, env runconfig.Env) 
 	}
 	if inbox == nil {
 		if a.list { // The operator may be pruning ahead of Symfony.
-			options.Retention = policy.Period(&v1alpha1.MessagingInboxSpec{Retention: v1alpha1.RetentionSpec{ApplicationPeriod: "168h"}})
+			options.Retention = policy.Period(&v1alpha1.MessagingInboxSpec{Retention: v1alpha1.RetentionSpec{ApplicationPeriod: "7d"}})
 		}
 		return options
 	}

@@ -42,7 +42,7 @@ func TestAudit_ReportsRisksWithReadOnlyRole(t *testing.T) {
 	enqueue("unhandled", 1, 999)
 	run().must(t, exitDone, "No message in these queues is at risk", "orders", "40d ago", "999", " 1000 records\n")
 
-	out := run("--queue-table", "missing").must(t, exitFailure, "Incomplete", "has no table", "--queue-table").stdout
+	out := run("--queue-table", "missing").must(t, exitFailure, "Partial audit:", "has no table", "--queue-table").stdout
 	if strings.Contains(out, "queue.table") || strings.Contains(out, "scan transport") {
 		t.Errorf("the output refers to a manifest:\n%s", out)
 	}
@@ -61,7 +61,7 @@ func TestAudit_ReportsRisksWithReadOnlyRole(t *testing.T) {
 	must.Equal(t, got.EstimatedFirstDeletion.Sub(got.Transports[0].OldestRecord).Hours(), 168)
 
 	pgtest.Execute(t, conn, "REVOKE SELECT ON messenger_messages FROM PUBLIC")
-	run().must(t, exitFailure, "Incomplete")
+	run().must(t, exitFailure, "Partial audit:")
 }
 
 func TestAudit_CountsMessagesWithoutID(t *testing.T) {

@@ -67,7 +67,7 @@ func TestHelp_StartsWithUsageAndExamples(t *testing.T) {
 }
 
 func TestHelp_ShowsOnlyCommonKubectlFlags(t *testing.T) {
-	for _, name := range []string{"acknowledge", "prune", "resume", "status", "suspend", "window"} {
+	for _, name := range []string{"prune", "resume", "status", "suspend", "window"} {
 		text := help(t, pluginBinary, name)
 		must.Contain(t, text, "-n, --namespace", "--context", "--kubeconfig")
 		for _, hidden := range []string{"--as", "--server", "--token", "--show-managed-fields"} {

@@ -24,7 +24,7 @@ const day = 24 * time.Hour
 const brokerTransports = "transports: [{name: orders, type: amqp, failureTransport: failed}, " +
 	"{name: failed, type: doctrine, inbox: false}], "
 
-// longWindow has nothing to scan, and requires 330h.
+// longWindow has nothing to scan, and requires 13d18h.
 const longWindow = "discardsFailedMessages: true, retention: {applicationPeriod: 400h}, " +
 	"transports: [{name: orders, type: amqp, redelivery: {window: 300h}}], "
 
@@ -168,7 +168,7 @@ func TestPrune_HonorsKeepOfOtherManifest(t *testing.T) {
 	orders := writeManifest(t, longWindow)
 	mails := renamed(t, writeManifest(t, "discardsFailedMessages: true, transports: [{name: mails, type: amqp}]"))
 	must.Contain(t, pruneFile(t, url, orders).must(t, exitDone).stderr, "Warning:", `"mails"`)
-	pruneFile(t, url, mails).must(t, exitDone, "330h", "another manifest of this table", "Deleted 0 records")
+	pruneFile(t, url, mails).must(t, exitDone, "13d18h", "another manifest of this table", "Deleted 0 records")
 	must.Equal(t, len(leaseRows(t, url)), 2, "lease rows")
 
 	backdate.Inbox(t, url, 4*day)

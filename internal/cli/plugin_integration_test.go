@@ -100,7 +100,7 @@ func TestRunRequest_ReportsOutcome(t *testing.T) {
 	}{
 		{"prune --now", "prune", "Done", exitDone, "orders prune requested\nDone: details\n"},
 		{"prune --dry-run -o yaml", "dry-run", "Done", exitDone, "result: Done\n"},
-		{"prune --now", "prune", "TimeLimit", exitIncomplete, "TimeLimit: details"},
+		{"prune --now", "prune", "Incomplete", exitIncomplete, "Incomplete: details"},
 		{"prune --now", "prune", "Refused", exitRefused, "Refused: details"},
 		{"prune --now", "prune", "Stopped", exitFailure, "Stopped: details"},
 	} {
@@ -162,14 +162,14 @@ func TestStatus_OneAndAllNamespaces(t *testing.T) {
 	runPlugin(t, "status", "-n", here).must(t, exitDone, here+"/orders\n", "  Ready\n")
 	unsafe := createInbox(t, there, "newsletter")
 	message := metav1.Condition{
-		Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonTooShort, Message: "Set spec.retention.period to 402h or more.",
+		Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonTooShort, Message: "Set spec.retention.period to 16d18h or more.",
 	}
 	ready, safe := message, message
 	ready.Type, safe.Type = v1alpha1.ConditionReady, v1alpha1.ConditionRetentionSafe
 	setStatus(t, unsafe, ready, safe)
 
 	runPlugin(t, "status", "newsletter", "-n", there).must(t, exitDone, there+"/newsletter\n", "Not ready (TooShort)",
-		"RetentionSafe: Set spec.retention.period to 402h or more.\n")
+		"RetentionSafe: Set spec.retention.period to 16d18h or more.\n")
 	all := runPlugin(t, "status", "-A").must(t, exitDone)
 	for _, line := range [][]string{
 		{here, "orders", "Ready"},

@@ -4,6 +4,8 @@ package cli
 
 import (
 	"os"
+	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -12,40 +14,37 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/test/support/must"
-	"github.com/messaginginbox/operator/test/support/wait"
 )
 
-// documentedOutput returns the output that the plugin's guide shows for a command line.
-func documentedOutput(t *testing.T, arguments []string) string {
+// runFromGuide runs the kubectl command of the plugin's guide that starts with prefix, and compares its
+// output with the guide's.
+func runFromGuide(t *testing.T, prefix string) {
 	t.Helper()
 	guide := string(must.Get(os.ReadFile("../../docs/guides/kubectl-plugin.md")).Or(t))
-	_, afterCommand, found := strings.Cut(guide, "$ kubectl inbox "+strings.Join(arguments, " ")+"\n")
+	_, block, found := strings.Cut(guide, "$ kubectl "+prefix)
 	must.Equal(t, found, true, "the guide shows the command")
-	output, _, _ := strings.Cut(afterCommand, "```")
-	return output
+	block, _, _ = strings.Cut(block, "```")
+	rest, documented, _ := strings.Cut(block, "\n")
+
+	arguments := strings.Fields(strings.ReplaceAll(prefix+rest, "'", ""))
+	binary := filepath.Join(os.Getenv("KUBEBUILDER_ASSETS"), "kubectl")
+	kubectl := exec.Command(binary, arguments...) // #nosec G204 G702 -- a command of our guide
+	kubectl.Env = []string{"KUBECONFIG=" + apiServer.kubeconfig, "HOME=" + t.TempDir()}
+	output := finish(t, kubectl, nil).must(t, exitDone).stdout
+	must.Equal(t, strings.TrimSpace(output), strings.TrimSpace(documented))
 }
 
 func TestAcknowledge_MatchesPluginGuide(t *testing.T) {
 	t.Parallel()
-	const id = "late-20261128-090000"
+	const id = "lost-20261128-090000"
 	put(t, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "shop"}})
 	inbox := createInbox(t, "shop", "orders")
-	// The guide omits the warning's message.
-	inbox.Status.Warnings = []v1alpha1.Warning{{Reason: v1alpha1.ReasonRenewalOverdue, ID: id, Message: "..."}}
+	inbox.Annotations = map[string]string{v1alpha1.AcknowledgeAnnotation: "lost-20260504-100000"}
+	must.Succeed(t, kubeClient(t).Update(t.Context(), inbox))
+	inbox.Status.Warnings = []v1alpha1.Warning{{Reason: v1alpha1.ReasonRecordsLost, ID: id, Message: "Records are gone."}}
 	must.Succeed(t, kubeClient(t).Status().Update(t.Context(), inbox))
 
-	list := []string{"acknowledge", "orders", "-n", "shop"}
-	must.Equal(t, runPlugin(t, list...).must(t, exitDone).stdout, documentedOutput(t, list))
-
-	acknowledge := []string{"acknowledge", "-n", "shop", "orders", id}
-	endWarning := func(*os.Process) {
-		wait.Until(t, "the annotation is set", func() bool {
-			inbox = reread(t, inbox)
-			return inbox.Annotations[v1alpha1.AcknowledgeAnnotation] == id
-		})
-		inbox.Status.Warnings = nil
-		must.Succeed(t, kubeClient(t).Status().Update(t.Context(), inbox))
-	}
-	acknowledged := finish(t, plugin(t, acknowledge...), endWarning).must(t, exitDone)
-	must.Equal(t, acknowledged.stdout, documentedOutput(t, acknowledge))
+	runFromGuide(t, "get inbox orders -n shop -o jsonpath")
+	runFromGuide(t, "annotate --overwrite")
+	must.Equal(t, reread(t, inbox).Annotations[v1alpha1.AcknowledgeAnnotation], id)
 }

@@ -293,7 +293,7 @@ func TestPrune_StopsAtTimeLimit(t *testing.T) {
 	wait.Until(t, "a run deletes records before its time limit", func() bool {
 		o := finish(t, command(url, pruneArgs(t, spec)...), nil).must(t, 3)
 		r := o.report(t)
-		must.Equal(t, r.Result, "TimeLimit")
+		must.Equal(t, r.Result, "Incomplete")
 		must.Equal(t, recordsLeft(t, url), 3010-r.RowsDeleted, "remaining records")
 		return r.RowsDeleted > 0
 	})
@@ -301,7 +301,7 @@ func TestPrune_StopsAtTimeLimit(t *testing.T) {
 		t.Error("the run deleted all expired records despite its time limit")
 	}
 	o := finish(t, command(url, pruneConfig(t, spec).Args()...), nil)
-	if r := o.report(t); o.code != 0 || r.Result != "TimeLimit" {
+	if r := o.report(t); o.code != 0 || r.Result != "Incomplete" {
 		t.Errorf("as a Job: exit code %d, %s%s", o.code, o.stdout, o.stderr)
 	}
 }

@@ -321,13 +321,13 @@ func TestPrune_ScansOtherQueuesIfOneHasNoURL(t *testing.T) {
 	must.Equal(t, len(leaseRows(t, url)), 0, "stored scans")
 }
 
-func TestPrune_FailsOnIncompleteScan(t *testing.T) {
+func TestPrune_FailsIfScanFails(t *testing.T) {
 	t.Parallel()
 	url := seedInbox(t, pgtest.Shared(t).NewDatabase(t))
 	local, remote := withFailureQueue(inInboxDatabase), withFailureQueue(inRedis)
-	pruneWith(t, url, local).must(t, exitFailure, "incomplete", "messenger_messages", "messenger:setup-transports",
+	pruneWith(t, url, local).must(t, exitFailure, "the scan failed", "messenger_messages", "messenger:setup-transports",
 		`"result":"Failed","reason":"RenewalIncomplete"`)
-	text := finish(t, command(url, "prune", "-f", writeManifest(t, local)), nil).must(t, exitFailure, "\nIncomplete: ")
+	text := finish(t, command(url, "prune", "-f", writeManifest(t, local)), nil).must(t, exitFailure, "\nScan failed: ")
 	must.Equal(t, strings.Count(text.stdout+text.stderr, "has no table"), 1, "mentions of the problem")
 	pruneWith(t, url, remote).must(t, exitFailure, "INBOX_QUEUE_FAILED_URL is unset or empty")
 	o := pruneWith(t, url, remote, "INBOX_QUEUE_FAILED_URL=redis://:hunter2@127.0.0.1:1").must(t, exitFailure,
@@ -394,7 +394,7 @@ func TestCheck_ScansWithoutWriting(t *testing.T) {
 	must.Equal(t, recordsLeft(t, url), 1000, "rows, including lease rows")
 }
 
-func TestCheck_FailsOnIncompleteScan(t *testing.T) {
+func TestCheck_FailsIfScanFails(t *testing.T) {
 	t.Parallel()
 	for sql, want := range map[string]struct{ reason, cause string }{
 		"DROP TABLE messenger_messages": {"RenewalIncomplete", "would not be pruned (RenewalIncomplete): The last scan"},

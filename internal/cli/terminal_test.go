@@ -46,13 +46,13 @@ func TestStream_KeepsCommandsOnOneLine(t *testing.T) {
 	narrow := stream{width: 20}
 	for _, line := range []string{
 		"run: kubectl create secret generic database --from-literal=url='<the URL>'",
-		"  kubectl inbox acknowledge --context production -n shop orders late-1",
+		"  kubectl inbox status --context production -n shop orders",
 		"  INBOX_DATABASE_URL='<the URL of the database>'",
 	} {
 		must.Equal(t, narrow.wrap(line), line)
 	}
 	for _, command := range []string{
-		"kubectl inbox acknowledge -n shop orders late-1",
+		"kubectl annotate --overwrite -n shop messaginginbox/orders messaginginbox.dev/acknowledge=late-1",
 		"inbox prune -f inbox.yaml --dry-run",
 		"inbox migrate --dry-run",
 		"--ignore inbox-without-transaction",

@@ -60,7 +60,7 @@ func TestReports_FitEightyColumns(t *testing.T) {
 		must.Succeed(t, printWindows(screen, outputText, inboxes))
 		must.Succeed(t, printFindings(screen, "note: "+long+"\n"))
 	})
-	must.Contain(t, out, "Succeeded\n  spec.retention.applicationPeriod is 8760h", "\n  expected: word", "\n  happened: word")
+	must.Contain(t, out, "Succeeded\n  spec.retention.applicationPeriod is 365d", "\n  expected: word", "\n  happened: word")
 	must.Contain(t, out, "TRANSPORT AND TERM", "\n  handler time, twice    ")
 	mustFit(t, out)
 }

@@ -10,7 +10,7 @@ import (
 
 func TestDuration_OmitsZeroUnits(t *testing.T) {
 	for want, duration := range map[string]time.Duration{
-		"168h":                     168 * time.Hour,
+		"7d":                       168 * time.Hour,
 		"1h1m":                     61 * time.Minute,
 		"2m":                       2 * time.Minute,
 		"1h0m2s":                   time.Hour + 2*time.Second,
@@ -23,10 +23,4 @@ func TestDuration_OmitsZeroUnits(t *testing.T) {
 	} {
 		must.Equal(t, Duration(duration), want, duration, "is formatted as")
 	}
-}
-
-func TestWithDays_StartsAtTwoDays(t *testing.T) {
-	must.Equal(t, WithDays(47*time.Hour), "47h")
-	must.Equal(t, WithDays(48*time.Hour), "48h (2d)")
-	must.Equal(t, WithDays(402*time.Hour+30*time.Minute), "402h30m (16d 18h)")
 }

@@ -79,8 +79,8 @@ func TestParse_AcceptsValidManifests(t *testing.T) {
 			"redelivery: {retryStrategy: {multiplier: 2, jitter: \"0.1\"}}}]",
 		"dispatch to a transport with an outbox": "  transports: [{name: a, type: amqp, outbox: o, " +
 			"dispatchesAfterCurrentBus: [a]}, {name: o, type: doctrine}]",
-		"quantities of every kind": oneTransport + "  pruning: {job: " +
-			"{resources: {limits: {cpu: 1, memory: 134217728}, requests: {cpu: 100m, memory: 128Mi}}}}",
+		"quantities of every kind": oneTransport + "  job: " +
+			"{resources: {limits: {cpu: 1, memory: 134217728}, requests: {cpu: 100m, memory: 128Mi}}}",
 		"zero retention":                   oneTransport + "  retention: {period: 0s}",
 		"custom transport with its window": "  transports: [{name: a, type: custom, redelivery: {window: 96h}}]",
 		"sync that retries and forwards": "  transports: [{name: a, type: sync, failureTransport: f, " +
@@ -93,10 +93,13 @@ func TestParse_AcceptsValidManifests(t *testing.T) {
 		"schedule that never fires": oneTransport + "  pruning: {schedule: '0 0 30 2 *', timeZone: Mars/Olympus}",
 		"days": oneTransport +
 			"  retention: {period: 99999d9999h9999h9999h, applicationPeriod: 30d}\n  pruning: {maxDuration: 1d}",
+		"node affinity": oneTransport + "  job: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: " +
+			"{nodeSelectorTerms: [{matchExpressions: [{key: spot, operator: DoesNotExist}]}]}}}",
+		"days with a fraction of a second": oneTransport + "  retention: {period: 3d0.000000001s, applicationPeriod: 364d18h0m7.7s}",
 		"pod settings": oneTransport +
-			"  pruning: {maxReplicaLag: 1s, job: {serviceAccountName: pruner.of-1}}",
+			"  pruning: {maxReplicaLag: 1s}\n  job: {serviceAccountName: pruner.of-1}",
 		"empty pod settings": oneTransport +
-			"  pruning: {job: {serviceAccountName: ''}}",
+			"  job: {serviceAccountName: ''}",
 		"schedule descriptor": oneTransport + "  pruning: {schedule: '@hourly'}",
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -203,15 +206,15 @@ func TestParse_RejectsInvalidManifests(t *testing.T) {
 			"should match",
 		},
 		"memory with a huge exponent": {
-			oneTransport + "  pruning: {job: {resources: {limits: {memory: \"1e-999999999\"}}}}",
+			oneTransport + "  job: {resources: {limits: {memory: \"1e-999999999\"}}}",
 			"should match",
 		},
 		"fractional exponent": {
-			oneTransport + "  pruning: {job: {resources: {limits: {memory: \"1e1.5\"}}}}",
+			oneTransport + "  job: {resources: {limits: {memory: \"1e1.5\"}}}",
 			"should match",
 		},
 		"negative CPU": {
-			oneTransport + "  pruning: {job: {resources: {requests: {cpu: -1}}}}", "must not be negative",
+			oneTransport + "  job: {resources: {requests: {cpu: -1}}}", "must not be negative",
 		},
 		"terminal escape in a name": {
 			`  transports: [{name: "a\e[2J", type: amqp}]`, "spec.transports[0].name: Invalid value",
@@ -248,11 +251,11 @@ func TestParse_RejectsInvalidManifests(t *testing.T) {
 			"maxReplicaLag must be more than 0s",
 		},
 		"invalid service account": {
-			oneTransport + "  pruning: {job: {serviceAccountName: Not_A_Name}}",
+			oneTransport + "  job: {serviceAccountName: Not_A_Name}",
 			"spec.job.serviceAccountName: Invalid value",
 		},
 		"priority class of a tenant": {
-			oneTransport + "  pruning: {job: {priorityClassName: system-node-critical}}", "priorityClassName",
+			oneTransport + "  job: {priorityClassName: system-node-critical}", "priorityClassName",
 		},
 		"identifier of 64 bytes in 32 characters": {
 			oneTransport + "  table: {name: " + strings.Repeat("ä", 32) + "}", "at most 63 bytes",

@@ -69,7 +69,7 @@ func TestPrune_HonorsKeepOfOtherRowUntilItExpires(t *testing.T) {
 
 	report := i.prune(i.options())
 	i.expect(report, ResultDone, ReasonCompleted, 0)
-	must.Contain(t, report.Message, "Until "+instant(expires), "504h (21d)")
+	must.Contain(t, report.Message, "Until "+instant(expires), "21d")
 	dry := i.options()
 	dry.DryRun = true
 	i.expect(i.prune(dry), ResultDone, ReasonCompleted, 0)

@@ -25,7 +25,7 @@ func TestPrune_RefusesInvalidOptionsAndTables(t *testing.T) {
 		reason string
 		says   string
 	}{
-		{"retention one nanosecond below the window", func(o *Options) { o.Required = week + 1 }, ReasonTooShort, "168h0m0.000000001s"},
+		{"retention one nanosecond below the window", func(o *Options) { o.Required = week + 1 }, ReasonTooShort, "7d0.000000001s"},
 		{"retention of 0", func(o *Options) { o.Retention, o.Required = 0, 0 }, ReasonRetentionZero, "every record"},
 		{"negative retention", func(o *Options) { o.Retention, o.Required = -time.Hour, -time.Hour }, ReasonRetentionZero, "-1h"},
 		{"no transport", func(o *Options) { o.Transports = nil }, ReasonInvalidOptions, "no transport"},

@@ -110,8 +110,8 @@ func (b *renewalBatcher) flush(ctx context.Context) error {
 		}
 		b.renewed += renewed
 		b.lastBatchDue = renewed > 0
-		// Do not retry if an earlier batch left stale records (b.leftStale > 0). The scan is then already
-		// incomplete, and waiting would only delay the remaining batches.
+		// Do not retry if an earlier batch left stale records (b.leftStale > 0). The scan has then already
+		// failed, and waiting would only delay the remaining batches.
 		if stale == 0 || b.leftStale > 0 || attempt == renewAttempts {
 			b.leftStale += stale
 			return nil

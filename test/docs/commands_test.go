@@ -36,8 +36,9 @@ var coveredBy = map[string]string{
 	"kubectl apply -f inbox.yaml": "TestTutorial_RunsAsDocumented",
 	"kubectl -n shop get inbox":   "TestSetup_RenewsAndExposesMetrics",
 
-	"kubectl inbox status orders": "TestShow_MatchesPluginGuide",
-	"kubectl inbox acknowledge":   "TestAcknowledge_MatchesPluginGuide",
+	"kubectl inbox status orders":                  "TestShow_MatchesPluginGuide",
+	"kubectl get inbox orders -n shop -o jsonpath": "TestAcknowledge_MatchesPluginGuide",
+	"kubectl annotate --overwrite":                 "TestAcknowledge_MatchesPluginGuide",
 
 	"pg_restore --data-only":                   "TestPrune_ResumesAfterRestore",
 	"kubectl create configmap inbox":           "TestCronJob_RunsAsDocumented",

@@ -123,7 +123,7 @@ func TestPrepareGuide_ExampleIsRightAsCopied(t *testing.T) {
 	terminal := newShell(t, preparedApplication(t))
 	for _, c := range []command{
 		{linter.text + " --strict", linter.output},
-		{"inbox check -f inbox.yaml", "...\nRetention: required 56h, application period 8760h, prune after 8754h\n..."},
+		{"inbox check -f inbox.yaml", "...\nRetention: required 56h, application period 365d, prune after 364d18h\n..."},
 		importer,
 		{"cat inbox.yaml", search(t, manifestBlock, prepareGuide)[0].text},
 	} {
@@ -138,7 +138,7 @@ func TestPrepareGuide_LastStepShortensPeriod(t *testing.T) {
 	_, linter := importAndLint(t)
 	terminal := newShell(t, dir)
 	terminal.run(t, linter)
-	terminal.run(t, command{"inbox check -f inbox.yaml", "...\nRetention: required 56h, application period 8760h, prune after 720h\n..."})
+	terminal.run(t, command{"inbox check -f inbox.yaml", "...\nRetention: required 56h, application period 365d, prune after 30d\n..."})
 }
 
 // Most applications have a sync transport, and many have their own retries or a batch handler.

@@ -32,7 +32,7 @@ func TestJob_ReportsPodThatCannotStart(t *testing.T) {
 			fix:  func(t *testing.T, app team) { kubectl(t, "-n", app.namespace, "delete", "quota", "none") },
 		},
 		"missing ServiceAccount": {
-			spec: safe + "pruning: {schedule: '* * * * *', job: {serviceAccountName: absent}}",
+			spec: safe + "pruning: {schedule: '* * * * *'}\njob: {serviceAccountName: absent}",
 			want: []string{"has no pod", "ServiceAccount"},
 			fix:  func(t *testing.T, app team) { kubectl(t, "-n", app.namespace, "create", "serviceaccount", "absent") },
 		},

@@ -21,7 +21,7 @@ import (
 const (
 	everyMinute = "pruning: {schedule: '* * * * *'}\n"
 	safe        = "transports: [{name: orders, type: amqp}]\n"
-	// keptFor is the default period, which precedes Symfony's 168h.
+	// keptFor is the default period, which precedes Symfony's 7d.
 	keptFor = 162 * time.Hour
 	// 1000 expired records, 10 that expire in an hour, and 100 new ones.
 	records = `INSERT INTO messenger_inbox SELECT 'orders', 'old-' || n, (now() AT TIME ZONE 'utc') - interval '163 hours'
@@ -129,12 +129,15 @@ func TestJob_AppliesPodSettings(t *testing.T) {
 	app.apply(t, safe+`
 pruning:
   schedule: '* * * * *'
-  job:
-    podLabels: {cost-centre: orders}
-    podAnnotations: {example.com/note: kept}
-    resources: {requests: {cpu: 20m}, limits: {memory: 64Mi}}
-    nodeSelector: {kubernetes.io/os: linux}
-    tolerations: [{key: batch, operator: Exists}]`)
+job:
+  podLabels: {cost-centre: orders}
+  podAnnotations: {example.com/note: kept}
+  resources: {requests: {cpu: 20m}, limits: {memory: 64Mi}}
+  nodeSelector: {kubernetes.io/os: linux}
+  nodeAffinity:
+    requiredDuringSchedulingIgnoredDuringExecution:
+      nodeSelectorTerms: [{matchExpressions: [{key: example.com/spot, operator: DoesNotExist}]}]
+  tolerations: [{key: batch, operator: Exists}]`)
 	run := app.awaitRun(t)
 	if run.Result != v1alpha1.RunDone {
 		t.Errorf("lastRun = %+v", run)
@@ -147,6 +150,7 @@ pruning:
 	}
 	pod := pods.Items[0]
 	if pod.Annotations["example.com/note"] != "kept" || pod.Spec.NodeSelector["kubernetes.io/os"] != "linux" ||
+		pod.Spec.Affinity == nil || pod.Spec.Affinity.NodeAffinity == nil ||
 		pod.Spec.Containers[0].Resources.Limits.Memory().String() != "64Mi" ||
 		pod.Spec.Containers[0].Resources.Limits.Cpu().String() != "1" {
 		t.Errorf("the pod does not match spec.job: %+v", pod)
@@ -164,7 +168,7 @@ func TestPrune_DeletesMillionRecordsIn30MiB(t *testing.T) {
 	t.Parallel()
 	app := newTeam(t)
 	app.createExpiredRecords(t, 1_000_000)
-	app.apply(t, safe+"pruning: {"+idleSchedule()+", job: {resources: {requests: {memory: 30Mi}, limits: {memory: 30Mi}}}}")
+	app.apply(t, safe+"pruning: {"+idleSchedule()+"}\njob: {resources: {requests: {memory: 30Mi}, limits: {memory: 30Mi}}}")
 	app.awaitReady(t)
 	if run := app.prune(t); run.Result != v1alpha1.RunDone || run.RowsDeleted != 1_000_000 {
 		t.Errorf("run = %+v", run)

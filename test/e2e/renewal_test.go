@@ -139,7 +139,8 @@ func TestRenewal_RenewsMillionRecordsIn64MiB(t *testing.T) {
 	app.execute(t, symfony.MessagesTable)
 	app.execute(t, `INSERT INTO messenger_messages (queue_name, headers, body)
 		SELECT 'failed', json_build_object('message_id', n::text), '{}' FROM generate_series(1, $1::int) n`, messages)
-	app.apply(t, `pruning: {`+idleSchedule()+`, job: {resources: {requests: {memory: 30Mi}, limits: {memory: 64Mi}}}}
+	app.apply(t, `pruning: {`+idleSchedule()+`}
+job: {resources: {requests: {memory: 30Mi}, limits: {memory: 64Mi}}}
 transports:
 - {name: orders, type: doctrine, failureTransport: failed}
 - {name: failed, type: doctrine, inbox: false}`)

@@ -171,7 +171,8 @@ func (c *cluster) testRevert(t *testing.T) {
 
 func (c *cluster) testFailedPruning(t *testing.T) {
 	// The Job's container is killed because it exceeds this memory limit.
-	const failing = `pruning: {schedule: "* * * * *", job: {resources: {requests: {memory: 4Mi}, limits: {memory: 4Mi}}}}`
+	const failing = `pruning: {schedule: "* * * * *"}
+  job: {resources: {requests: {memory: 4Mi}, limits: {memory: 4Mi}}}`
 	reason := conditionField(v1alpha1.ConditionPruningHealthy, "reason")
 	c.release(t, "v1", failing)
 	c.await(t, shopInbox, reason, v1alpha1.ReasonRunFailed)

@@ -66,7 +66,7 @@ func TestShow_WideAddsHealthyMessages(t *testing.T) {
 func TestShow_SaysThatSymfonyDeletesBeforePeriod(t *testing.T) {
 	inbox := read(t)
 	must.Succeed(t, yaml.Unmarshal([]byte("{applicationPeriod: 7d, period: 30d}"), &inbox.Spec.Retention))
-	must.Contain(t, Show(inbox, Options{Now: now}), "Symfony deletes records after 168h (7d) on at least one transport.")
+	must.Contain(t, Show(inbox, Options{Now: now}), "Symfony deletes records after 7d on at least one transport.")
 
 	inbox.Spec.Retention.ApplicationPeriod = "30d"
 	compare(t, "ready", Show(inbox, Options{Now: now}))

@@ -251,7 +251,7 @@ func TestImport_OffersPeriodOnlyAsComment(t *testing.T) {
 }
 
 func TestImport_AlwaysWritesApplicationPeriod(t *testing.T) {
-	for inbox, want := range map[string]string{"true": "168h", "false": "168h", "{retention: 31536000}": "8760h"} {
+	for inbox, want := range map[string]string{"true": "7d", "false": "7d", "{retention: 31536000}": "365d"} {
 		_, text := render(t, load(t, "a: {dsn: 'amqp://h', inbox: "+inbox+"}"), Options{})
 		must.Contain(t, text, "\n    applicationPeriod: "+want+"\n")
 	}
@@ -260,16 +260,16 @@ func TestImport_AlwaysWritesApplicationPeriod(t *testing.T) {
 func TestImport_PrunesAtLongestRetention(t *testing.T) {
 	const year = "{retention: 31536000}"
 	for _, test := range []struct{ mail, failed, shorter, applicationPeriod string }{
-		{"true", "false", "mail", "168h"},
-		{"{retention: 7776000}", "false", "mail", "2160h"},
-		{year, "true", "failed", "168h"},
-		{"{retention: 7776000}", "true", "mail failed", "168h"},
+		{"true", "false", "mail", "7d"},
+		{"{retention: 7776000}", "false", "mail", "90d"},
+		{year, "true", "failed", "7d"},
+		{"{retention: 7776000}", "true", "mail failed", "7d"},
 	} {
 		config := load(t, "async: {dsn: 'amqp://h', failure_transport: failed, inbox: "+year+"}, "+
 			"mail: {dsn: 'amqp://h/%2f/mail', failure_transport: failed, inbox: "+test.mail+"}, "+
 			"failed: {dsn: 'doctrine://default', inbox: "+test.failed+"}")
 		result, text := render(t, config, Options{})
-		must.Contain(t, text, "\n    applicationPeriod: "+test.applicationPeriod+"\n    period: 8760h\n")
+		must.Contain(t, text, "\n    applicationPeriod: "+test.applicationPeriod+"\n    period: 365d\n")
 		for _, unwanted := range []string{"#period", "suspend", "recommend"} {
 			must.Equal(t, strings.Contains(text, unwanted), false, text)
 		}
@@ -333,7 +333,7 @@ func TestImport_SelectsInbox(t *testing.T) {
 		"doctrine: {dbal: {connections: {default: ~, ledger: {url: '%env(resolve:LEDGER_URL)%'}}}}")
 	must.Get(Import(config, Options{})).Fails(t, "--transport")
 	result, text := render(t, config, Options{Transport: "b", Secret: "env"})
-	must.Contain(t, text, "key: LEDGER_URL", "schema: books", "name: inbox", "applicationPeriod: 72h")
+	must.Contain(t, text, "key: LEDGER_URL", "schema: books", "name: inbox", "applicationPeriod: 3d")
 	must.EqualList(t, []bool{result.Spec.Transports[0].HasInbox(), result.Spec.Transports[1].HasInbox()}, []bool{false, true})
 	resources := must.Get(manifest.Parse("m", []byte(text))).Or(t)
 	must.EqualList(t, must.Get(Compare(config, resources[0])).Or(t), nil)

@@ -181,7 +181,7 @@ func TestRun_RequiresPeriodIfRetentionsDiffer(t *testing.T) {
 		report := run(resource)
 		must.Equal(t, ids(report), "inbox-retentions-differ", name)
 		must.Equal(t, report.Count(Error), 1, name)
-		must.Contain(t, report.String(), name+`" keeps records for only 168h (7d). Give it the same retention as "orders"`)
+		must.Contain(t, report.String(), name+`" keeps records for only 7d. Give it the same retention as "orders"`)
 	}
 }
 
@@ -209,7 +209,7 @@ func TestRun_WarnsOfImportedPeriodAfterRetentionWasRaised(t *testing.T) {
 	resource := imported(t, load(t, orders("inbox: {retention: 2592000}"), mail), "shop")
 	report := must.Get(Run(load(t, orders(year), mail), []*v1alpha1.MessagingInbox{resource}, nil)).Or(t)
 	must.Equal(t, ids(report), "period-between-retentions")
-	must.Contain(t, report.String(), `"orders" keeps records for 8760h (365d), but they are pruned after 720h (30d)`)
+	must.Contain(t, report.String(), `"orders" keeps records for 365d, but they are pruned after 30d`)
 }
 
 func TestRun_AcceptsPeriodOfKeptTransport(t *testing.T) {

@@ -4,7 +4,7 @@ kind: MessagingInbox
 metadata: {name: orders, namespace: shop, generation: 1}
 status:
   observedGeneration: 1
-  retention: {required: 56h, applicationPeriod: 8760h, pruneAfter: 168h}
+  retention: {required: 56h, applicationPeriod: 365d, pruneAfter: 7d}
   table: {rows: 308412, bytes: 47185920, oldestRecord: "2026-11-23T11:45:00Z"}
   renewal: {lastScan: "2026-11-30T11:45:00Z", deadline: "2027-11-28T04:37:00Z"}
   pruning:

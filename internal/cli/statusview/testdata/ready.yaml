@@ -4,9 +4,9 @@ metadata: {name: orders, namespace: shop, generation: 3}
 status:
   observedGeneration: 3
   retention:
-    required: 109h
-    applicationPeriod: 168h
-    pruneAfter: 194h
+    required: 4d13h
+    applicationPeriod: 7d
+    pruneAfter: 8d2h
   table: {rows: 1234567, bytes: 187695104, oldestRecord: "2026-11-23T08:00:00Z"}
   renewal: {lastScan: "2026-11-30T11:45:00Z", deadline: "2026-12-05T12:00:00Z"}
   pruning:
@@ -20,7 +20,7 @@ status:
         recordsRenewed: 2
         queues: [{source: public.messenger_messages, queue: failed, messages: 3, oldestMessage: "2026-10-21T12:00:00Z"}]
   transports:
-  - {name: orders, covered: true, window: 98h46m43.4s, lastRecord: "2026-11-30T11:30:00Z"}
+  - {name: orders, covered: true, window: 4d2h46m43.4s, lastRecord: "2026-11-30T11:30:00Z"}
   - {name: failed}
   conditions:
   - {type: Ready, status: "True", reason: Succeeded, message: The inbox is ready.}
