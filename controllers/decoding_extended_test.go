@@ -93,6 +93,8 @@ func minimalValue(schema apiextensionsv1.JSONSchemaProps) any {
 	switch {
 	case len(schema.Enum) > 0:
 		return strings.Trim(string(schema.Enum[0].Raw), `"`)
+	case schema.Type == "integer":
+		return int64(1)
 	case schema.Type == "array":
 		return []any{minimalValue(*schema.Items.Schema)}
 	case schema.Type == "object":

@@ -16,7 +16,7 @@ type JobSpec struct {
 	NodeSelector map[string]string `json:"nodeSelector,omitempty"`
 	// nodeAffinity of the pod.
 	// +optional
-	NodeAffinity *corev1.NodeAffinity `json:"nodeAffinity,omitempty"`
+	NodeAffinity *NodeAffinity `json:"nodeAffinity,omitempty"`
 	// tolerations of the pod.
 	// +optional
 	// +listType=atomic
@@ -40,4 +40,31 @@ type JobSpec struct {
 	// podAnnotations are added to the pod.
 	// +optional
 	PodAnnotations map[string]string `json:"podAnnotations,omitempty"`
+}
+
+// corev1.NodeAffinity does not bound its weights. The API server would accept one that Go cannot
+// decode, which would prevent the operator from listing any resource.
+
+// NodeAffinity has the format of a pod's affinity.nodeAffinity.
+type NodeAffinity struct {
+	// requiredDuringSchedulingIgnoredDuringExecution selects the nodes on which the pod may run.
+	// +optional
+	Required *corev1.NodeSelector `json:"requiredDuringSchedulingIgnoredDuringExecution,omitempty"`
+	// preferredDuringSchedulingIgnoredDuringExecution ranks those nodes by the sum of their weights.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=64
+	Preferred []NodePreference `json:"preferredDuringSchedulingIgnoredDuringExecution,omitempty"`
+}
+
+// NodePreference gives a weight to some nodes.
+type NodePreference struct {
+	// weight of the nodes that match.
+	// +required
+	// +kubebuilder:validation:Minimum=1
+	// +kubebuilder:validation:Maximum=100
+	Weight int32 `json:"weight"`
+	// preference selects the nodes.
+	// +required
+	Preference corev1.NodeSelectorTerm `json:"preference"`
 }

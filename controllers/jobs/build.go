@@ -226,11 +226,16 @@ func podFailurePolicy() *batchv1.PodFailurePolicy {
 }
 
 // affinity returns the pod's affinity, or nil if nodes is nil.
-func affinity(nodes *corev1.NodeAffinity) *corev1.Affinity {
+func affinity(nodes *v1alpha1.NodeAffinity) *corev1.Affinity {
 	if nodes == nil {
 		return nil
 	}
-	return &corev1.Affinity{NodeAffinity: nodes}
+	converted := &corev1.NodeAffinity{RequiredDuringSchedulingIgnoredDuringExecution: nodes.Required}
+	for _, term := range nodes.Preferred {
+		converted.PreferredDuringSchedulingIgnoredDuringExecution = append(
+			converted.PreferredDuringSchedulingIgnoredDuringExecution, corev1.PreferredSchedulingTerm(term))
+	}
+	return &corev1.Affinity{NodeAffinity: converted}
 }
 
 // podSpec builds a pod spec that always satisfies the restricted Pod Security Standard.

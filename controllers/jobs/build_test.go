@@ -102,8 +102,6 @@ func TestTemplate_AppliesToAllJobs(t *testing.T) {
 		must.EqualList(t, config.Network.AllowedHosts, template.Network.AllowedHosts)
 		must.Equal(t, config.ConnectWait.Duration, connectWait)
 		must.Equal(t, pod.Spec.Tolerations[0].Key, "batch")
-		must.Equal(t, reflect.DeepEqual(pod.Spec.Affinity, &corev1.Affinity{NodeAffinity: template.Defaults.NodeAffinity}), true,
-			"the pod has the node affinity")
 		must.Equal(t, pod.Spec.ImagePullSecrets[0].Name, "registry")
 		must.Equal(t, pod.Spec.PriorityClassName, "low")
 		must.Equal(t, pod.Labels["mesh"], "disabled")
@@ -122,6 +120,17 @@ func TestTemplate_EverySettingReachesPod(t *testing.T) {
 		inherited := Template{Defaults: inbox.Spec.Job}.Prune(testInbox(), emptyRun).Spec.Template
 		must.Equal(t, reflect.DeepEqual(inherited, declared), true, field.Name, "has the same effect as a default")
 	}
+}
+
+func TestTemplate_CopiesNodeAffinity(t *testing.T) {
+	const settings = `{nodeAffinity: {
+  requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchExpressions: [{key: spot, operator: DoesNotExist}]}]},
+  preferredDuringSchedulingIgnoredDuringExecution: [{weight: 7, preference: {matchExpressions: [{key: batch, operator: Exists}]}}]}}`
+	want := &corev1.Affinity{}
+	must.Succeed(t, yaml.UnmarshalStrict([]byte(settings), want))
+	inbox := testInbox()
+	inbox.Spec.Job = parseJobSpec(t, settings)
+	must.Equal(t, Template{}.Prune(inbox, emptyRun).Spec.Template.Spec.Affinity.String(), want.String())
 }
 
 func TestTemplate_LabelsJobAndPod(t *testing.T) {

@@ -227,7 +227,7 @@ jobAdmission: {enabled: true}
 jobDefaults:
   tolerations: [{key: batch, operator: Exists}]
   podAnnotations: {note: "a: b #c"}
-  nodeAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [{weight: 1}]}
+  nodeAffinity: {preferredDuringSchedulingIgnoredDuringExecution: []}
 metrics:
   serviceMonitor: {enabled: true, labels: {release: prometheus, app.kubernetes.io/name: monitored}, tokenSecret: inbox-metrics-reader}
   alerts: {enabled: true, labels: {release: prometheus}}
@@ -237,10 +237,11 @@ metrics:
 	must.Contain(t, found["Deployment messaging-inbox-manager"],
 		"image: "+image, "- name: registry", "- --denied-cidrs=169.254.0.0/16", "- --allowed-hosts=*.example.org",
 		"name: HTTPS_PROXY", "value: 200MiB", "fsGroup: 2000", "runAsGroup: 3000", "readOnlyRootFilesystem: true",
-		`'--job-defaults={"nodeAffinity":{"preferredDuringSchedulingIgnoredDuringExecution":[{"weight":1}]},`+
-			`"podAnnotations":{"note":"a: b #c"},"tolerations":[{"key":"batch","operator":"Exists"}]}'`,
+		`'--job-defaults={"nodeAffinity":{"preferredDuringSchedulingIgnoredDuringExecution":[]},`+
+			`"podAnnotations":{"note":"a:`,
+		`b #c"},"tolerations":[{"key":"batch","operator":"Exists"}]}'`,
 		"secretName: inbox-metrics-tls", "mountPath: /etc/metrics",
-		`note: "yes"`, "team: platform", "disk: ssd", "key: infra", "nodeAffinity", "priorityClassName: system-cluster-critical")
+		`note: "yes"`, "team: platform", "disk: ssd", "key: infra", "nodeAffinity: {}", "priorityClassName: system-cluster-critical")
 	must.Equal(t, strings.Count(found["Deployment messaging-inbox-manager"], "name: GOGC"), 1, "GOGC variables")
 	must.Contain(t, found["ValidatingAdmissionPolicy messaging-inbox-job-admission"], `"`+image+`"`)
 	must.Contain(t, found["ServiceMonitor messaging-inbox-manager"],

@@ -351,24 +351,13 @@ spec:
                     description: nodeAffinity of the pod.
                     properties:
                       preferredDuringSchedulingIgnoredDuringExecution:
-                        description: |-
-                          The scheduler will prefer to schedule pods to nodes that satisfy
-                          the affinity expressions specified by this field, but it may choose
-                          a node that violates one or more of the expressions. The node that is
-                          most preferred is the one with the greatest sum of weights, i.e.
-                          for each node that meets all of the scheduling requirements (resource
-                          request, requiredDuringScheduling affinity expressions, etc.),
-                          compute a sum by iterating through the elements of this field and adding
-                          "weight" to the sum if the node matches the corresponding matchExpressions; the
-                          node(s) with the highest sum are the most preferred.
+                        description: preferredDuringSchedulingIgnoredDuringExecution
+                          ranks those nodes by the sum of their weights.
                         items:
-                          description: |-
-                            An empty preferred scheduling term matches all objects with implicit weight 0
-                            (i.e. it's a no-op). A null preferred scheduling term matches no objects (i.e. is also a no-op).
+                          description: NodePreference gives a weight to some nodes.
                           properties:
                             preference:
-                              description: A node selector term, associated with the
-                                corresponding weight.
+                              description: preference selects the nodes.
                               properties:
                                 matchExpressions:
                                   description: A list of node selector requirements
@@ -441,23 +430,21 @@ spec:
                               type: object
                               x-kubernetes-map-type: atomic
                             weight:
-                              description: Weight associated with matching the corresponding
-                                nodeSelectorTerm, in the range 1-100.
+                              description: weight of the nodes that match.
                               format: int32
+                              maximum: 100
+                              minimum: 1
                               type: integer
                           required:
                           - preference
                           - weight
                           type: object
+                        maxItems: 64
                         type: array
                         x-kubernetes-list-type: atomic
                       requiredDuringSchedulingIgnoredDuringExecution:
-                        description: |-
-                          If the affinity requirements specified by this field are not met at
-                          scheduling time, the pod will not be scheduled onto the node.
-                          If the affinity requirements specified by this field cease to be met
-                          at some point during pod execution (e.g. due to an update), the system
-                          may or may not try to eventually evict the pod from its node.
+                        description: requiredDuringSchedulingIgnoredDuringExecution
+                          selects the nodes on which the pod may run.
                         properties:
                           nodeSelectorTerms:
                             description: Required. A list of node selector terms.
