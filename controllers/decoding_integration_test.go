@@ -25,7 +25,7 @@ func TestCRD_AcceptsDaysAndKeepsThem(t *testing.T) {
 	stored := &unstructured.Unstructured{}
 	stored.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind(v1alpha1.Kind))
 	must.Succeed(t, kube.Get(t.Context(), client.ObjectKeyFromObject(s.inbox), stored))
-	must.Contain(t, string(must.Get(stored.MarshalJSON()).Or(t)), `"period":"30d"`, `"pruneAfter":"720h"`)
+	must.Contain(t, string(must.Get(stored.MarshalJSON()).Or(t)), `"period":"30d"`, `"pruneAfter":"30d"`)
 }
 
 // undecodableStatus has a timestamp that the API server accepts and Go rejects.
