@@ -44,7 +44,6 @@ linters:
             - "**/internal/display/*.go"
             - "**/internal/errclass/*.go"
             - "**/internal/inbox/lease/*.go"
-            - "**/internal/inbox/lossdetect/*.go"
             - "!$test"
           allow:
             - $gostd
@@ -56,7 +55,6 @@ linters:
             - github.com/messaginginbox/operator/internal/display$
             - github.com/messaginginbox/operator/internal/errclass$
             - github.com/messaginginbox/operator/internal/inbox/lease$
-            - github.com/messaginginbox/operator/internal/inbox/lossdetect$
           deny:
             - {pkg: net, desc: this package must not do I/O}
             - {pkg: os, desc: this package must not do I/O}

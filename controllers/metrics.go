@@ -9,7 +9,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
-	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
+	"github.com/messaginginbox/operator/internal/inbox/tablestats"
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/telemetry/metrics"
 )
@@ -20,18 +20,35 @@ func (r *Reconciler) publishMetrics(s *scope, d *policy.Decision) {
 	if s.DB != nil {
 		snapshot.SchemaInspected = new(s.Facts.Database.Schema.Failure == nil)
 	}
+	m := r.memoryOf(s.Inbox)
+	if s.Counters != nil {
+		m.addCounters(s.Counters)
+	}
+	if snapshot.Table != nil && m.counters != nil {
+		snapshot.Table.DeadRows = new(m.counters.Dead)
+		snapshot.Table.DuplicatesAndRollbacks = new(m.abortedInserts)
+	}
 	r.Metrics.Set(d.Namespace, d.Name, snapshot)
 }
 
-// snapshotOf builds the metric values from the status and the table history.
+// addCounters remembers the table's statistics, and counts the aborted inserts since the last ones.
+func (m *memory) addCounters(counters *tablestats.Counters) {
+	if m.counters != nil {
+		m.abortedInserts += counters.AbortedInsertsSince(*m.counters)
+	}
+	m.counters = counters
+}
+
+// snapshotOf builds the metric values from the status.
 func snapshotOf(d *policy.Decision, now time.Time) *metrics.Snapshot {
 	inbox := d.MessagingInbox
 	status := &d.Status
 	snapshot := &metrics.Snapshot{
-		Table:      tableSnapshot(status.Table, d.History),
-		Renewal:    renewalSnapshot(inbox, d.Renewal.Rule.Threshold),
-		Conditions: map[string]float64{},
-		Transports: transportSnapshots(inbox, now),
+		Table:           tableSnapshot(status.Table),
+		UndeclaredSince: instant(policy.UndeclaredSince(&inbox.Spec, status.Table)),
+		Renewal:         renewalSnapshot(inbox, d.Renewal.Rule.Threshold),
+		Conditions:      map[string]float64{},
+		Transports:      transportSnapshots(inbox, now),
 	}
 	// The condition is never True without a last scan, so its transition is when the wait began.
 	renewed := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionRecordsRenewed)
@@ -49,20 +66,18 @@ func snapshotOf(d *policy.Decision, now time.Time) *metrics.Snapshot {
 		snapshot.Conditions[status.Conditions[i].Type] = statusNumber(status.Conditions[i].Status)
 	}
 	for _, w := range status.Warnings {
-		snapshot.Warnings = append(snapshot.Warnings,
-			metrics.Warning{Reason: w.Reason, Subject: w.Subject, Critical: w.Critical})
+		snapshot.Warnings = append(snapshot.Warnings, metrics.Warning{Reason: w.Reason, Critical: w.Critical})
 	}
 	if pruning := status.Pruning; pruning != nil {
-		snapshot.Pruning = metrics.Pruning{RowsDeleted: pruning.RowsDeleted, NextRun: instant(pruning.NextRun)}
+		snapshot.Pruning = metrics.Pruning{
+			RowsDeleted: pruning.RowsDeleted, NextRun: instant(pruning.NextRun), BehindSince: instant(pruning.BehindSince),
+		}
 		if run := pruning.LastRun; run != nil {
 			snapshot.Pruning.LastEnd = run.CompletedAt.Time
 			snapshot.Pruning.LastCutoff = instant(run.Cutoff)
-			snapshot.Pruning.LastComplete = new(run.Result == v1alpha1.RunDone && run.Cutoff != nil)
-			snapshot.Pruning.LastDuration = duration((*v1alpha1.CompactDuration)(run.Duration))
+			snapshot.Pruning.LastDuration = duration(run.Duration)
 		}
 	}
-	snapshot.Pruning.BehindSince = d.State.BehindSince
-	snapshot.UndeclaredSince = d.State.UndeclaredSince
 	return snapshot
 }
 
@@ -100,16 +115,11 @@ func lastScanResult(status *v1alpha1.MessagingInboxStatus) *v1alpha1.ScanResult 
 	return status.Pruning.LastRun.Scan
 }
 
-func tableSnapshot(table *v1alpha1.TableStatus, history *lossdetect.History) *metrics.Table {
+func tableSnapshot(table *v1alpha1.TableStatus) *metrics.Table {
 	if table == nil {
 		return nil
 	}
-	snapshot := &metrics.Table{Bytes: table.Bytes, Rows: table.Rows, Oldest: instant(table.OldestRecord)}
-	if history != nil {
-		snapshot.DeadRows = history.Last.Dead
-		snapshot.DuplicatesAndRollbacks = &history.DuplicatesAndRollbacks
-	}
-	return snapshot
+	return &metrics.Table{Bytes: table.Bytes, Rows: table.Rows, Oldest: instant(table.OldestRecord)}
 }
 
 func transportSnapshots(inbox *v1alpha1.MessagingInbox, now time.Time) []metrics.Transport {

@@ -1,34 +1,55 @@
 package controllers
 
 import (
+	"cmp"
 	"context"
+	"time"
 
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/controllers/jobs"
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 )
 
-// observePruning describes the pruning Jobs that follow the stored sequence, and returns the active run or nil.
-// The returned sequence marks the ended runs as recorded.
-func (r *Reconciler) observePruning(ctx context.Context, s *scope, stored policy.JobSequence) (policy.PruningJobs, *jobs.Run, error) {
-	facts := policy.PruningJobs{Sequence: stored}
-	runs, err := r.tracker(s).Unrecorded(ctx, &facts.Sequence)
+// podRecheck is the polling interval for a Job without a ready pod. Pods are not watched.
+const podRecheck = 30 * time.Second
+
+func (r *Reconciler) tracker(s *scope) jobs.Tracker {
+	return jobs.Tracker{Client: r.Client, Live: r.Live, Inbox: s.Inbox}
+}
+
+// observePruning reads the pruning Jobs whose outcome is not in the status. It sets Facts.Cluster unless it
+// fails.
+func (r *Reconciler) observePruning(ctx context.Context, s *scope) error {
+	runs, err := r.tracker(s).Unrecorded(ctx)
 	if err != nil {
-		return facts, nil, err
+		return err
 	}
+	var facts policy.PruningJobs
+	storedJob := cmp.Or(s.Inbox.Status.Pruning, &v1alpha1.PruningStatus{}).ActiveJob
 	for i, run := range runs {
 		if !jobs.Finished(run.Job) && !jobs.Ready(run.Job) {
 			s.pollPods = true
 		}
-		isNewest := i == len(runs)-1
-		if isNewest && !run.Deleted && run.End() == nil {
-			facts.Active = r.activeRun(s, run)
-			return facts, run, nil
+		inStatus := run.Job.Name == storedJob
+		if !inStatus && !run.Prune.DryRun {
+			facts.LastStart = run.Job.CreationTimestamp.Time
 		}
-		facts.Ended = append(facts.Ended, s.endedRun(run))
-		facts.Sequence.Recorded = jobs.Number(run.Job)
+		isNewest := i == len(runs)-1
+		switch {
+		case isNewest && !run.Deleted && run.End() == nil:
+			facts.Active = r.activeRun(s, run)
+		case run.Prune.DryRun && !inStatus:
+			// No request waits for this result. A later request has replaced it in the status.
+		default:
+			facts.Ended = append(facts.Ended, s.endedRun(run))
+		}
 	}
-	return facts, nil, nil
+	s.runs = runs
+	s.Facts.Cluster = &policy.ClusterFacts{Pruning: facts}
+	return nil
 }
 
 func (r *Reconciler) activeRun(s *scope, run *jobs.Run) *policy.ActiveRun {
@@ -48,8 +69,8 @@ func (s *scope) endedRun(run *jobs.Run) policy.EndedRun {
 	return policy.EndedRun{Result: run.PruningResult(s.now), DryRun: run.Prune.DryRun}
 }
 
-// startPruning creates the Job of d.StartRun. If the API server rejects the Job, it records the
-// message as a fact instead of returning an error.
+// startPruning creates the Job of d.StartRun, and adds the outcome to the facts. A rejection by the API
+// server is such an outcome, and no error.
 func (r *Reconciler) startPruning(ctx context.Context, s *scope, d *policy.Decision) error {
 	run := d.StartRun
 	config := runconfig.ForPrune(d)
@@ -60,49 +81,51 @@ func (r *Reconciler) startPruning(ctx context.Context, s *scope, d *policy.Decis
 	job := r.JobTemplate.Prune(s.Inbox, config)
 
 	facts := &s.Facts.Cluster.Pruning
-	facts.Started = new(facts.Sequence)
-	err := r.tracker(s).Start(ctx, job, facts.Started)
+	err := r.tracker(s).Start(ctx, job, s.runs)
 	facts.StartRejection = jobs.Rejection(err)
 	if facts.StartRejection != "" {
 		return nil
 	}
-	if err != nil {
+	// A Job that exists already has just started, or the cache would have it. The next reconcile reads it.
+	if client.IgnoreAlreadyExists(err) != nil {
 		return err
 	}
 	s.pollPods = true
-	if run.Requested {
+	facts.Started = job.Name
+	if !run.DryRun {
+		facts.LastStart = s.now
+	}
+	if run.Requested && err == nil {
 		s.Facts.Cluster.RequestedJob = job.Name
 	}
-	if !run.DryRun {
-		facts.Started.LastStart = s.now.Unix()
-	}
-	return nil
+	return err
 }
 
-// stopPruning deletes the Job of the active run. A scheduled run becomes due again.
-func (r *Reconciler) stopPruning(ctx context.Context, s *scope, run *jobs.Run, facts *policy.PruningJobs) error {
+// stopPruning deletes the Job of the active run, and adds the outcome to the facts.
+func (r *Reconciler) stopPruning(ctx context.Context, s *scope) error {
+	facts := &s.Facts.Cluster.Pruning
+	run := s.runs[len(s.runs)-1] // Only the newest run can be active.
 	if err := r.tracker(s).Delete(ctx, run.Job); err != nil {
 		facts.StopRejection = jobs.Rejection(err)
 		return err
 	}
-	facts.Ended = append(facts.Ended, s.endedRun(run))
 	facts.Active = nil
-	facts.Sequence.Recorded = facts.Sequence.Created
-	if request := s.Inbox.Status.LastRequest; request == nil || request.Job != run.Job.Name {
-		facts.Sequence.LastStart = 0
-	}
+	facts.Ended = append(facts.Ended, s.endedRun(run))
+	facts.Stopped = run.Job.Name
 	return nil
 }
 
 // stopRunOfOldSpec stops the active run if the spec has changed. It does not use the database, so
 // suspending takes effect even when the database is overloaded.
 func (r *Reconciler) stopRunOfOldSpec(ctx context.Context, s *scope) error {
-	facts, run, err := r.observePruning(ctx, s, policy.Load(s.Inbox).State.PruneJobs)
-	if run == nil || !facts.Active.SpecChanged {
+	if err := r.observePruning(ctx, s); err != nil {
 		return err
 	}
-	if err = r.stopPruning(ctx, s, run, &facts); err != nil {
+	if run := s.Facts.Cluster.Pruning.Active; run == nil || !run.SpecChanged {
+		return nil
+	}
+	if err := r.stopPruning(ctx, s); err != nil {
 		return err
 	}
-	return r.patchStatus(ctx, s.Inbox, policy.RecordRuns(s.Inbox, facts))
+	return r.patchStatus(ctx, s.Inbox, policy.RecordRuns(s.Inbox, s.Facts.Cluster.Pruning))
 }

@@ -125,22 +125,14 @@ func (r *Reconciler) reconcile(statusCtx context.Context, inbox *v1alpha1.Messag
 		return ctrl.Result{RequeueAfter: busyRecheck, Priority: new(priorityLast)}, r.stopRunOfOldSpec(ctx, s)
 	}
 
-	// The table is a prerequisite of the other observations, so it is acted on first.
-	r.reconcileSchema(ctx, s)
-	s.CheckPruningRole(ctx)
-	// The preliminary decision lacks the facts about records and Jobs, and says what to query for them.
-	preliminary := s.evaluate()
-	s.InspectRecords(ctx, preliminary)
-	s.SampleTransports(ctx, preliminary)
-	active, err := r.observeCluster(ctx, s, preliminary)
+	r.reconcileSchema(ctx, s) // The other observations need the table.
 
-	decision := s.decide(ctx)
+	err := r.observe(ctx, s)
+	decision := s.evaluate()
 	if err == nil {
-		decision, err = r.reconcileJobs(ctx, s, decision, active)
-		err = errors.Join(err, r.cleanUpJobs(ctx, s, preliminary))
+		decision, err = r.act(ctx, s, decision)
 	}
 
-	s.Memory.History = decision.History
 	r.publishMetrics(s, decision)
 	result := r.nextReconcile(s, &decision.Status)
 	if err = errors.Join(err, r.transientError(s), r.patchStatus(statusCtx, inbox, decision)); err != nil {
@@ -149,14 +141,30 @@ func (r *Reconciler) reconcile(statusCtx context.Context, inbox *v1alpha1.Messag
 	return result, nil
 }
 
-// decide evaluates the facts. If a loss may be harmless, it checks the queues and evaluates again.
-func (s *scope) decide(ctx context.Context) *policy.Decision {
-	decision := s.evaluate()
-	if decision.CheckQueue == nil || !s.queueTableIsEmpty(ctx, decision.CheckQueue) {
-		return decision
+// observe gathers the facts about the records and the Jobs. It fails only if the Jobs cannot be read.
+func (r *Reconciler) observe(ctx context.Context, s *scope) error {
+	s.CheckPruningRole(ctx)
+	s.InspectRecords(ctx)
+	s.SampleTransports(ctx)
+	// The Jobs are read after the records, so that the runs explain every deletion that the sample shows.
+	err := r.observePruning(ctx, s)
+	s.checkQueuesAfterLoss(ctx)
+	return err
+}
+
+// act stops or starts a Job as decided, and deletes old Jobs. It returns the decision that includes the
+// outcome. The deletion of a stopped Job triggers the reconcile that starts its successor.
+func (r *Reconciler) act(ctx context.Context, s *scope, decision *policy.Decision) (*policy.Decision, error) {
+	var err error
+	switch {
+	case decision.StopRun:
+		err = r.stopPruning(ctx, s)
+		decision = s.evaluate()
+	case decision.StartRun != nil:
+		err = r.startPruning(ctx, s, decision)
+		decision = s.evaluate()
 	}
-	s.Facts.Records.QueuesEmpty = true
-	return s.evaluate()
+	return decision, errors.Join(err, r.tracker(s).CleanUp(ctx, s.Facts.Cluster.Pruning.StartRejection))
 }
 
 // Work queue priorities. Changed resources come first, then scheduled reconciles, then the

@@ -10,6 +10,7 @@ import (
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/observe"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
@@ -36,7 +37,13 @@ func (r *Reconciler) reconcileSchema(ctx context.Context, s *scope) {
 		facts.Building, facts.ApplyFailure = r.runningMigration(ctx, s)
 		return
 	}
-	if facts.Plan == nil || !s.decide(ctx).MayMigrate {
+	if facts.Plan == nil {
+		return
+	}
+	if facts.Missing {
+		s.checkQueuesAfterLoss(ctx) // A dropped table is recreated at once if no message waits.
+	}
+	if !policy.MayMigrate(s.Inbox, &s.Facts, s.now) {
 		return
 	}
 	if s.Table.Bytes > inlineBuildLimit {

@@ -8,7 +8,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/controllers/jobs"
 	"github.com/messaginginbox/operator/internal/errclass"
+	"github.com/messaginginbox/operator/internal/inbox/tablestats"
 	"github.com/messaginginbox/operator/internal/observe"
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/postgres"
@@ -23,6 +25,8 @@ type scope struct {
 
 	config *postgres.Config
 	pool   *postgres.Pool
+	// runs are the pruning runs whose outcome is not in the stored status, oldest first.
+	runs []*jobs.Run
 	// pollPods is true if a pod may start or exit without causing a Job event.
 	pollPods bool
 }
@@ -38,27 +42,28 @@ type memory struct {
 	fingerprint string
 	// request is the ID of the request annotation that the last reconcile saw, or "".
 	request string
-	observe.Memory
+	// counters are the table's last statistics, or nil. abortedInserts is the sum over all of them. Only
+	// metrics use the two.
+	counters       *tablestats.Counters
+	abortedInserts int64
 }
 
 func (r *Reconciler) newScope(ctx context.Context, inbox *v1alpha1.MessagingInbox) *scope {
 	s := &scope{Observer: observe.New(inbox), now: r.Clock()}
-	s.Memory = &r.memoryOf(inbox).Memory
-	s.Facts.Records.History = s.Memory.History
 	s.Role = func(secret *v1alpha1.SecretKeyReference) (*postgres.Config, *errclass.Failure) {
 		return r.databaseConfig(ctx, inbox, secret)
 	}
 	return s
 }
 
-// memoryOf returns the resource's memory. After a restart, it starts from the stored state.
+// memoryOf returns the resource's memory. It is empty after a restart.
 func (r *Reconciler) memoryOf(inbox *v1alpha1.MessagingInbox) *memory {
 	key := client.ObjectKeyFromObject(inbox)
 	stored, _ := r.memories.Load(key)
 	if m, ok := stored.(*memory); ok && m.uid == inbox.UID {
 		return m
 	}
-	m := &memory{uid: inbox.UID, Memory: observe.Memory{History: policy.Load(inbox).State.History}}
+	m := &memory{uid: inbox.UID}
 	r.memories.Store(key, m)
 	return m
 }

@@ -2,7 +2,6 @@ package controllers
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,7 +11,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
@@ -64,11 +62,7 @@ func (r *Reconciler) writeStatus(ctx context.Context, stored *v1alpha1.Messaging
 	for range maxStatusAttempts {
 		next := stored.DeepCopy()
 		status.DeepCopyInto(&next.Status)
-		patch, err := statusPatch(stored, status)
-		if err != nil {
-			return err
-		}
-		err = r.Client.Status().Patch(ctx, next, patch)
+		err := r.Client.Status().Patch(ctx, next, client.MergeFromWithOptions(stored, client.MergeFromWithOptimisticLock{}))
 		if err == nil {
 			return nil
 		}
@@ -88,19 +82,6 @@ func (r *Reconciler) writeStatus(ctx context.Context, stored *v1alpha1.Messaging
 		stored = live
 	}
 	return fmt.Errorf("the resource changed %d times while its status was written", maxStatusAttempts)
-}
-
-// statusPatch returns a merge patch, or replaces the whole status if the stored one is
-// undecodable: merging would leave the invalid value in place.
-func statusPatch(stored *v1alpha1.MessagingInbox, status *v1alpha1.MessagingInboxStatus) (client.Patch, error) {
-	if !stored.Status.Undecodable {
-		return client.MergeFromWithOptions(stored, client.MergeFromWithOptimisticLock{}), nil
-	}
-	content, err := json.Marshal([]map[string]any{
-		{"op": "replace", "path": "/metadata/resourceVersion", "value": stored.ResourceVersion}, // optimistic lock
-		{"op": "add", "path": "/status", "value": status},
-	})
-	return client.RawPatch(types.JSONPatchType, content), err
 }
 
 // maxNote is the API's size limit for an event note, in bytes.

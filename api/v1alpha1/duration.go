@@ -33,16 +33,26 @@ func (d *Duration) UnmarshalJSON(content []byte) error {
 // CompactDuration is a duration that is written for display, such as 57h, 365d or 364d18h.
 //
 // +kubebuilder:validation:Type=string
+// +kubebuilder:validation:MinLength=2
+// +kubebuilder:validation:Pattern=`^([0-9]{1,5}d)?([0-9]{1,5}h)?([0-9]{1,2}m)?([0-9]{1,3}([.][0-9]{1,9})?(s|ms|µs|ns))?$`
 type CompactDuration metav1.Duration
+
+const (
+	day = 24 * time.Hour
+	// minDays is the shortest duration that is written in days, and maxDays the limit of the patterns.
+	minDays = 3
+	maxDays = 99999
+)
+
+// NewCompactDuration returns the nearest duration that the pattern of CompactDuration accepts. The API
+// server would reject a whole status for one value out of range.
+func NewCompactDuration(d time.Duration) *CompactDuration {
+	return &CompactDuration{Duration: min(max(d, 0), maxDays*day)}
+}
 
 // String returns a value that a spec accepts. It uses days from three days on, and omits trailing
 // zero units.
 func (d CompactDuration) String() string {
-	const (
-		day     = 24 * time.Hour
-		minDays = 3
-		maxDays = 99999 // the limit of Duration's pattern
-	)
 	days := int64(d.Duration / day)
 	rest := d.Duration % day
 	switch {

@@ -39,9 +39,6 @@ type ScanResult struct {
 	// unreadable is the number of unreadable messages, undeclared tables and missing streams, if they are the only problem.
 	// +optional
 	Unreadable int64 `json:"unreadable,omitempty"`
-	// firstUnreadable names the first such table or stream, or else the row and the queue of the first such message.
-	// +optional
-	FirstUnreadable string `json:"firstUnreadable,omitempty"`
 	// queues are the scanned queues with the oldest messages.
 	// +optional
 	// +listType=atomic

@@ -10,6 +10,17 @@ type PruningStatus struct {
 	// nor renew records.
 	// +optional
 	NextRun *metav1.Time `json:"nextRun,omitempty"`
+	// activeJob is the name of the Job of the unfinished run. No other run starts while it is set.
+	// +optional
+	ActiveJob string `json:"activeJob,omitempty"`
+	// lastStart is when the last run other than a dry run started. The next run is due at the first
+	// scheduled time after it. It is omitted before the first run, and if a stopped run must be repeated.
+	// +optional
+	LastStart *metav1.Time `json:"lastStart,omitempty"`
+	// behindSince is the end of the first of the consecutive runs that reported lastingHold. It is omitted
+	// if the last run did not, or while pruning is suspended.
+	// +optional
+	BehindSince *metav1.Time `json:"behindSince,omitempty"`
 	// lastRun is the last finished run. A dry run is reported only in status.lastRequest.
 	// +optional
 	LastRun *PruningRun `json:"lastRun,omitempty"`
@@ -50,7 +61,7 @@ type PruningRun struct {
 	CompletedAt metav1.Time `json:"completedAt"`
 	// duration of the run.
 	// +optional
-	Duration *metav1.Duration `json:"duration,omitempty"`
+	Duration *CompactDuration `json:"duration,omitempty"`
 	// renewOnly is true if the run only renewed records, because deletion was suspended or refused.
 	// +optional
 	RenewOnly bool `json:"renewOnly,omitempty"`

@@ -2,7 +2,6 @@ package v1alpha1
 
 import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/json"
 )
 
 // MessagingInboxStatus is the observed state of the inbox. All fields refer to the
@@ -30,7 +29,8 @@ type MessagingInboxStatus struct {
 	// retention shows how long records are required and kept.
 	// +optional
 	Retention *RetentionStatus `json:"retention,omitempty"`
-	// transports shows the redelivery window of each transport. "inbox window" explains it.
+	// transports shows the redelivery window of each transport, which "inbox window" explains, and the
+	// records that the operator follows to detect a loss.
 	// +optional
 	// +listType=map
 	// +listMapKey=name
@@ -50,33 +50,19 @@ type MessagingInboxStatus struct {
 	// lastRequest describes the last run that was requested, for example by kubectl inbox prune.
 	// +optional
 	LastRequest *RequestStatus `json:"lastRequest,omitempty"`
-
-	// kubectl prints fields in alphabetical order. The next name sorts last, after everything that users read.
-
-	// workingState is the operator's private state. Its format is not part of the API. Do not edit
-	// it: pruning stops if the operator cannot read it.
+	// loss describes the last loss of records, for as long as it can affect a message.
 	// +optional
-	// +kubebuilder:validation:MaxLength=262144
-	WorkingState string `json:"workingState,omitempty"`
-
-	// Undecodable is set by UnmarshalJSON if the stored status is invalid. It is never stored.
-	Undecodable bool `json:"-"`
+	Loss *LossStatus `json:"loss,omitempty"`
 }
 
-// UnmarshalJSON sets Undecodable instead of returning an error, which would fail every list of
-// resources. The API server accepts some timestamps and durations that Go rejects.
-func (s *MessagingInboxStatus) UnmarshalJSON(content []byte) error {
-	type plain MessagingInboxStatus
-	if json.Unmarshal(content, (*plain)(s)) == nil {
-		return nil
-	}
-	var intact struct { // These fields contain only strings.
-		Schema       *SchemaStatus `json:"schema"`
-		WorkingState string        `json:"workingState"`
-	}
-	_ = json.Unmarshal(content, &intact) // Undecodable stops pruning either way.
-	*s = MessagingInboxStatus{Schema: intact.Schema, WorkingState: intact.WorkingState, Undecodable: true}
-	return nil
+// LossStatus describes the event behind the warning RecordsLost.
+type LossStatus struct {
+	// foundAt is when the operator found that records were missing.
+	FoundAt metav1.Time `json:"foundAt"`
+	// tableDropped is true from a DROP of the table until the operator can read records again. If the
+	// records in status.transports are back by then, the loss ends.
+	// +optional
+	TableDropped bool `json:"tableDropped,omitempty"`
 }
 
 // RetentionStatus shows how long records are required and kept.
@@ -104,9 +90,41 @@ type TransportStatus struct {
 	// window is how long after handling a message can be redelivered. It is omitted if unbounded.
 	// +optional
 	Window *CompactDuration `json:"window,omitempty"`
-	// lastRecord is the time of the transport's newest record, accurate to an hour.
+	// lastRecord is the time of the transport's newest record, as of the last reconcile. It stays
+	// after that record has expired.
 	// +optional
 	LastRecord *metav1.Time `json:"lastRecord,omitempty"`
+	// oldest is the oldest record of a covered transport. If it is deleted before its time while recent
+	// remains, the operator reports ForeignPurge.
+	// +optional
+	Oldest *Record `json:"oldest,omitempty"`
+	// recent is the newest record of a covered transport that is at least ten minutes old. If it is
+	// deleted before its time, the operator reports RecordsLost.
+	// +optional
+	Recent *Record `json:"recent,omitempty"`
+	// foreignPurge is set while another client deletes the transport's records before their time.
+	// +optional
+	ForeignPurge *ForeignPurge `json:"foreignPurge,omitempty"`
+}
+
+// Record identifies an inbox record of a transport.
+type Record struct {
+	// id is the message id. It is omitted if it is too long or not printable. The operator then cannot
+	// tell whether the record is deleted.
+	// +optional
+	// +kubebuilder:validation:MaxLength=256
+	// +kubebuilder:validation:Pattern=`^[^\x00-\x1f\x7f-\x9f]+$`
+	ID string `json:"id,omitempty"`
+	// handledAt is when the record was written or last renewed.
+	HandledAt metav1.Time `json:"handledAt"`
+}
+
+// ForeignPurge describes the evidence behind the warning ForeignPurge.
+type ForeignPurge struct {
+	// age is the lowest age at which a record was found deleted. The renewal deadline follows it.
+	Age CompactDuration `json:"age"`
+	// seenAt is when a record was last found deleted before its time.
+	SeenAt metav1.Time `json:"seenAt"`
 }
 
 // SchemaStatus identifies the table and lists any pending migration steps.
@@ -147,11 +165,11 @@ type TableStatus struct {
 	// bytes is the size of the table, including its indexes.
 	// +optional
 	Bytes int64 `json:"bytes"`
-	// oldestRecord is the earliest handled_at.
+	// oldestRecord is the earliest handled_at of the covered transports.
 	// +optional
 	OldestRecord *metav1.Time `json:"oldestRecord,omitempty"`
-	// uncoveredTransports lists transport names found in the table for which no resource declares a
-	// redelivery window. Their records are never pruned.
+	// uncoveredTransports lists the transports that are not declared with an inbox, but of which a record
+	// was written or renewed in the last seven days. Their records are never pruned.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=10
@@ -162,12 +180,6 @@ type TableStatus struct {
 type UncoveredTransport struct {
 	// name is the transport name stored in the table, truncated to 190 characters.
 	Name string `json:"name"`
-	// lastSeen is when a sample last found a record with this name, accurate to a day. The entry is
-	// removed once the transport has a redelivery window, or when no such record has been seen for
-	// longer than the retention.
-	LastSeen metav1.Time `json:"lastSeen"`
-	// idle is true if no record of the transport was written or renewed in the last seven days. An idle
-	// transport raises no warning.
-	// +optional
-	Idle bool `json:"idle,omitempty"`
+	// since is the time since which the transport has been listed.
+	Since metav1.Time `json:"since"`
 }

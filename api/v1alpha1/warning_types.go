@@ -18,9 +18,6 @@ type Warning struct {
 	// the application is deleting records that are still needed.
 	// +optional
 	Critical bool `json:"critical,omitempty"`
-	// subject is the queue row, table or stream that the warning is about.
-	// +optional
-	Subject string `json:"subject,omitempty"`
 	// until is when the warning ends by itself. If unset, the message says what ends it.
 	// +optional
 	Until *metav1.Time `json:"until,omitempty"`

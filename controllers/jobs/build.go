@@ -1,8 +1,8 @@
 // Package jobs builds and tracks the pruning and migration Jobs of a MessagingInbox.
 //
-// Pruning Jobs are numbered consecutively, and the status stores the last number that
-// was created and the last that was recorded. A Job's name contains its number, so the API server
-// prevents overlapping runs, and each result is recorded once without comparing clocks.
+// Pruning Jobs are numbered consecutively, and a Job's name contains its number. So the API server
+// prevents overlapping runs, and the names in the status tell which results are recorded, without
+// comparing clocks.
 package jobs
 
 import (

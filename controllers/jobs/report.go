@@ -67,7 +67,7 @@ func copyReport(run *v1alpha1.PruningRun, report pruner.Report) {
 	}
 	run.Message = cmp.Or(report.Message, run.Message)
 	run.RowsDeleted = report.RowsDeleted
-	run.Duration = &metav1.Duration{Duration: time.Duration(report.DurationSeconds*1000) * time.Millisecond}
+	run.Duration = v1alpha1.NewCompactDuration(time.Duration(report.DurationSeconds*1000) * time.Millisecond)
 	run.Scan = runner.ScanResult(report.Scan)
 	run.LastingHold = report.LastingHold
 	if !report.HoldUntil.IsZero() {
@@ -76,7 +76,7 @@ func copyReport(run *v1alpha1.PruningRun, report pruner.Report) {
 	if report.Cutoff != nil {
 		run.Cutoff = new(metav1.Unix(report.Cutoff.Unix(), 0))
 	} else if report.Result == pruner.ResultDone {
-		run.Cutoff = nil // Deletion did not start, so the run does not count as complete.
+		run.Cutoff = nil // Deletion did not start.
 	}
 }
 

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -25,7 +24,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/policy"
 )
 
 // FinishedKept is how many finished pruning Jobs are kept so that their logs can be read.
@@ -48,14 +46,32 @@ func (t Tracker) List(ctx context.Context, purpose Purpose) ([]batchv1.Job, erro
 		return nil, fmt.Errorf("listing the %s Jobs: %w", purpose, err)
 	}
 	owned := slices.DeleteFunc(list.Items, func(job batchv1.Job) bool { return !metav1.IsControlledBy(&job, t.Inbox) })
-	slices.SortFunc(owned, func(a, b batchv1.Job) int { return cmp.Compare(Number(&a), Number(&b)) })
+	slices.SortFunc(owned, func(a, b batchv1.Job) int { return cmp.Compare(number(a.Name), number(b.Name)) })
 	return owned, nil
 }
 
-// Number returns the sequence number at the end of a Job's name, or 0 if it has none.
-func Number(job *batchv1.Job) int64 {
-	number, _ := strconv.ParseInt(job.Name[strings.LastIndex(job.Name, "-")+1:], 10, 32)
-	return number
+// number returns the sequence number at the end of a Job's name, or 0 if it has none.
+func number(name string) int64 {
+	n, _ := strconv.ParseInt(name[strings.LastIndex(name, "-")+1:], 10, 32)
+	return n
+}
+
+// active returns the number of the Job that the stored status shows as unfinished, or 0.
+func (t Tracker) active() int64 {
+	return number(cmp.Or(t.Inbox.Status.Pruning, &v1alpha1.PruningStatus{}).ActiveJob)
+}
+
+// recorded returns the number of the newest Job whose outcome is in the stored status, or 0.
+func (t Tracker) recorded() int64 {
+	status := &t.Inbox.Status
+	newest := max(t.active()-1, 0) // A Job starts only after all earlier ones have ended.
+	if pruning := status.Pruning; pruning != nil && pruning.LastRun != nil {
+		newest = max(newest, number(pruning.LastRun.Job))
+	}
+	if request := status.LastRequest; request != nil && request.Result != "" { // A dry run is recorded only here.
+		newest = max(newest, number(request.Job))
+	}
+	return newest
 }
 
 // Get reads a Job and its pods from the API server. A missing Job is not an error; see Run.Deleted.
@@ -103,56 +119,40 @@ func (t Tracker) getAll(ctx context.Context, names []string) ([]*Run, error) {
 	return runs, nil
 }
 
-// Unrecorded returns the pruning runs whose outcome is not in the status, oldest first. It adds Jobs to the
-// sequence that are missing from it because a status write failed.
-func (t Tracker) Unrecorded(ctx context.Context, sequence *policy.JobSequence) ([]*Run, error) {
+// Unrecorded returns the pruning runs whose outcome is not in the status, oldest first. It includes Jobs
+// that the status does not name, because a write failed or the status was deleted.
+func (t Tracker) Unrecorded(ctx context.Context) ([]*Run, error) {
 	cached, err := t.List(ctx, Prune)
 	if err != nil {
 		return nil, err
 	}
-	numbers := sets.New(sequence.Created) // The cache may not have the newest Job yet.
+	numbers := sets.New(t.active()) // The cache may not have the newest Job yet.
 	for i := range cached {
-		numbers.Insert(Number(&cached[i]))
+		numbers.Insert(number(cached[i].Name))
 	}
 	var names []string
-	for _, number := range sets.List(numbers) {
-		if number > sequence.Recorded {
-			names = append(names, jobName(t.Inbox, Prune, number))
+	for _, n := range sets.List(numbers) {
+		if n > t.recorded() {
+			names = append(names, jobName(t.Inbox, Prune, n))
 		}
 	}
-	found, err := t.getAll(ctx, names)
+	runs, err := t.getAll(ctx, names)
 	if err != nil {
 		return nil, err
 	}
-	var runs []*Run
-	for _, run := range found {
-		switch number := Number(run.Job); {
-		case run.Deleted && number > sequence.Created:
-			continue // a stale cache entry, or a copy under another name
-		case run.Deleted:
-			run.retention = time.Duration(sequence.RetentionSeconds) * time.Second
-		case number > sequence.Created:
-			advance(sequence, run)
-			sequence.LastStart = run.Job.CreationTimestamp.Unix()
-		}
-		runs = append(runs, run)
-	}
-	return runs, nil
+	// Any missing Job but the active one is a stale cache entry, or a copy under another name.
+	return slices.DeleteFunc(runs, func(run *Run) bool { return run.Deleted && number(run.Job.Name) != t.active() }), nil
 }
 
-// Start names a pruning Job with the next sequence number, creates it and advances the sequence.
-func (t Tracker) Start(ctx context.Context, job *batchv1.Job, sequence *policy.JobSequence) error {
-	job.Name = jobName(t.Inbox, Prune, sequence.Created+1)
-	err := t.Create(ctx, job)
-	if client.IgnoreAlreadyExists(err) == nil { // The next reconcile reads an existing Job.
-		advance(sequence, newRun(job))
+// Start names a pruning Job with the next number, and creates it. unrecorded is the result of Unrecorded on
+// which the decision rests. If that result lacked a Job, the name is taken, so runs cannot overlap.
+func (t Tracker) Start(ctx context.Context, job *batchv1.Job, unrecorded []*Run) error {
+	newest := t.recorded()
+	for _, run := range unrecorded {
+		newest = max(newest, number(run.Job.Name))
 	}
-	return err
-}
-
-func advance(sequence *policy.JobSequence, run *Run) {
-	sequence.Created = Number(run.Job)
-	sequence.RetentionSeconds = int64(run.retention / time.Second)
+	job.Name = jobName(t.Inbox, Prune, newest+1)
+	return t.Create(ctx, job)
 }
 
 // Create creates a Job.
@@ -173,10 +173,10 @@ func (t Tracker) Delete(ctx context.Context, job *batchv1.Job) error {
 	return nil
 }
 
-// CleanUp deletes all but the newest FinishedKept finished pruning Jobs. Jobs with numbers up to recorded
-// have their results in the stored status. They are also deleted if a sidecar keeps them running, or
-// if rejection, the API server's response to the next Job, reports an exceeded quota.
-func (t Tracker) CleanUp(ctx context.Context, recorded int64, rejection string) error {
+// CleanUp deletes all but the newest FinishedKept finished pruning Jobs. Jobs whose results are in the
+// stored status are also deleted if a sidecar keeps them running, or if rejection,
+// the API server's response to the next Job, reports an exceeded quota.
+func (t Tracker) CleanUp(ctx context.Context, rejection string) error {
 	cached, err := t.List(ctx, Prune)
 	if err != nil {
 		return err
@@ -187,7 +187,7 @@ func (t Tracker) CleanUp(ctx context.Context, recorded int64, rejection string) 
 		if Finished(&job) {
 			finished++
 		}
-		isRecorded := Number(&job) <= recorded
+		isRecorded := number(job.Name) <= t.recorded()
 		tooOld := finished > FinishedKept
 		occupiesQuota := isRecorded && quotaExceeded
 		keptAliveBySidecar := isRecorded && !Finished(&job)

@@ -3,8 +3,7 @@
 //
 //	Connected or ConnectionFailed, InspectTable, InspectRecords, SampleTransports
 //
-// The last two take a preliminary decision, which tells them what to look for. The controller also
-// calls CheckPruningRole, after InspectTable.
+// The controller also calls CheckPruningRole, after InspectTable.
 package observe
 
 import (
@@ -16,6 +15,7 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/errclass"
+	"github.com/messaginginbox/operator/internal/inbox/tablestats"
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
@@ -35,8 +35,6 @@ type Observer struct {
 	Facts policy.Facts
 	// Role returns the connection that a Secret describes. If nil, the other roles are not checked.
 	Role func(*v1alpha1.SecretKeyReference) (*postgres.Config, *errclass.Failure)
-	// Memory enables the samples that are evaluated against earlier ones. If nil, they are not taken.
-	Memory *Memory
 	// ReadOnly accepts a role that has only SELECT, for a dry run of the CLI.
 	ReadOnly bool
 
@@ -47,6 +45,8 @@ type Observer struct {
 	// Table is the table's definition, and Verdict its comparison with Contract.
 	Table   dbschema.Observed
 	Verdict dbschema.Verdict
+	// Counters are the table's statistics, or nil unless InspectRecords has read them.
+	Counters *tablestats.Counters
 	// Locks names the sessions that FindLocks has found, or is empty.
 	Locks string
 

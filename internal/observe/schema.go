@@ -26,7 +26,7 @@ func (o *Observer) InspectTable(ctx context.Context) {
 	if err != nil {
 		o.Table = dbschema.Observed{}
 		o.Verdict = dbschema.Verdict{}
-		o.Facts.Database.Schema = policy.SchemaFacts{Failure: Failure(err), WasMissing: o.Facts.Database.Schema.WasMissing}
+		o.Facts.Database.Schema = policy.SchemaFacts{Failure: Failure(err)}
 		return
 	}
 	o.SetTable(ctx, table)
@@ -37,10 +37,12 @@ func (o *Observer) SetTable(ctx context.Context, table dbschema.Observed) {
 	o.Table = table
 	o.Verdict = dbschema.Compare(o.Contract, table)
 	facts := SchemaFacts(o.Verdict)
-	facts.WasMissing = !table.Exists || o.Facts.Database.Schema.WasMissing
+	facts.Missing = !table.Exists
 	facts.TableID = o.tableID()
 	var catalogFailure *errclass.Failure
-	if table.Exists { // The queue tables decide which privileges the role needs.
+	// After a DROP, the queue tables decide whether a message can be affected.
+	existedBefore := o.Inbox.Status.Table != nil
+	if table.Exists || existedBefore {
 		found, err := queuescan.FindTables(ctx, o.DB, o.Contract.Schema, "", policy.NamedTables(&o.Inbox.Spec))
 		catalogFailure = Failure(err)
 		if err == nil {

@@ -35,7 +35,7 @@ func FailureTransports(spec *v1alpha1.MessagingInboxSpec) map[string][]string {
 
 // coverageEvidence describes the transports found in the table so far.
 type coverageEvidence struct {
-	// Uncovered lists the transports that have records but are not declared with an inbox.
+	// Uncovered lists the transports that have recent records but are not declared with an inbox.
 	Uncovered []v1alpha1.UncoveredTransport
 	// LastRecords maps each transport to the time of its newest record. It is nil if the table was
 	// not queried.
@@ -43,13 +43,13 @@ type coverageEvidence struct {
 }
 
 // coverage returns what the samples have shown about the transports so far.
-func (e *evaluation) coverage() coverageEvidence {
-	table := e.Status.Table
+func coverage(in *inputs, table *v1alpha1.TableStatus, transports []v1alpha1.TransportStatus) coverageEvidence {
 	if table == nil {
 		return coverageEvidence{}
 	}
-	seen := coverageEvidence{Uncovered: table.UncoveredTransports, LastRecords: LastRecords(e.Status.Transports)}
-	if e.connected && !e.facts.Database.Schema.Usable() && len(seen.LastRecords) == 0 {
+	seen := coverageEvidence{Uncovered: table.UncoveredTransports, LastRecords: LastRecords(transports)}
+	unusable := in.facts.Database.Connected() && !in.facts.Database.Schema.Usable()
+	if unusable && len(seen.LastRecords) == 0 {
 		seen.LastRecords = nil
 	}
 	return seen

@@ -40,79 +40,59 @@ func CheckResolvedSchema(inbox *v1alpha1.MessagingInbox, resolved string) *errcl
 		managed.Table, resolved)}
 }
 
-// updateSchema records the table's identity and plan. A missing table that had records is a loss.
-func (e *evaluation) updateSchema() {
-	schema := &e.facts.Database.Schema
-	if schema.WasMissing {
-		if e.hadRecords(e.History, e.earliest) {
-			e.History = e.History.AfterDrop(e.clock, e.ProtectedAge())
-		}
-		e.endHarmlessLoss()
-		e.recreateRefusal = e.refuseNewTable(e.evidence())
+// schemaStatus returns the table's identity and plan. Without a connection or an inspection, it keeps the
+// stored status, because CheckResolvedSchema depends on it.
+func schemaStatus(in *inputs) *v1alpha1.SchemaStatus {
+	schema := &in.facts.Database.Schema
+	failedAfterSuccess := schema.Failure != nil && in.stored.Schema != nil
+	if !in.facts.Database.Connected() || failedAfterSuccess {
+		return in.stored.Schema
 	}
-	// Without a connection or an inspection, keep the last status, because CheckResolvedSchema depends on it.
-	if !e.connected {
-		return
-	}
-	before := e.Status.Schema
-	if schema.Failure != nil && before != nil {
-		return
-	}
-	e.Status.Schema = &v1alpha1.SchemaStatus{
-		Table: e.tableName(), TableID: schema.TableID, Plan: schema.Plan,
-	}
-	if before != nil && before.TableID != schema.TableID {
-		for i := range e.Status.Transports {
-			e.Status.Transports[i].LastRecord = nil
-		}
-	}
+	return &v1alpha1.SchemaStatus{Table: tableName(in), TableID: schema.TableID, Plan: schema.Plan}
 }
 
 // schemaReady reports whether the table meets the contract.
-func (e *evaluation) schemaReady() metav1.Condition {
+func schemaReady(in *inputs, loss *v1alpha1.LossStatus) metav1.Condition {
 	const conditionType = v1alpha1.ConditionSchemaReady
-	schema := e.facts.Database.Schema
+	schema := in.facts.Database.Schema
 	switch {
-	case !e.connected:
+	case !in.facts.Database.Connected():
 		return isUnknown(conditionType, v1alpha1.ReasonNotInspected, "The table was not inspected.")
 	case schema.Failure != nil:
 		return isFalse(conditionType, schema.Failure.Reason, "%s", schema.Failure.Message)
 	case schema.Usable():
 		return isTrue(conditionType, v1alpha1.ReasonSucceeded, "%s",
-			joinSentences("Table "+e.tableName()+" has the required columns and unique key.", e.describeSchema()))
-	case e.recreateRefusal != "":
-		return isFalse(conditionType, v1alpha1.ReasonRecordsLost, "%s", e.recreateRefusal)
+			joinSentences("Table "+tableName(in)+" has the required columns and unique key.", describeSchema(in)))
+	case refusesNewTable(in, loss):
+		return isFalse(conditionType, v1alpha1.ReasonRecordsLost, "%s", describeDrop(in, loss))
 	case schema.ApplyFailure != nil:
 		return isFalse(conditionType, schema.ApplyFailure.Reason, "%s", schema.ApplyFailure.Message)
 	case schema.Building != "":
 		return isFalse(conditionType, v1alpha1.ReasonProgressing, "%s", schema.Building)
-	case e.awaitsMigration():
-		return isUnknown(conditionType, v1alpha1.ReasonPending, "%s", e.describeSchema())
-	case awaitsApproval(&e.Spec, schema.Plan):
-		return isFalse(conditionType, v1alpha1.ReasonApprovalRequired, "%s", e.describeSchema())
+	case in.facts.Standalone && mayMigrate(in, loss): // The controller would have migrated the table by now.
+		return isUnknown(conditionType, v1alpha1.ReasonPending, "%s", describeSchema(in))
+	case awaitsApproval(in.spec, schema.Plan):
+		return isFalse(conditionType, v1alpha1.ReasonApprovalRequired, "%s", describeSchema(in))
 	default:
-		return isFalse(conditionType, schema.Reason, "%s", e.describeSchema())
+		return isFalse(conditionType, schema.Reason, "%s", describeSchema(in))
 	}
 }
-
-// awaitsMigration reports whether the CLI has found a plan that the controller would have applied by now.
-func (e *evaluation) awaitsMigration() bool { return e.facts.Standalone && e.mayMigrate() }
 
 func awaitsApproval(spec *v1alpha1.MessagingInboxSpec, plan *v1alpha1.PlanStatus) bool {
 	return spec.Migration.Policy == v1alpha1.MigrationPolicyPlan && plan != nil && spec.Migration.ApprovedPlan != plan.Digest
 }
 
 // describeSchema returns the first violation, or else every advisory, and the state of the plan.
-func (e *evaluation) describeSchema() string {
-	schema := e.facts.Database.Schema
-	return joinSentences(cmp.Or(firstOf(schema.Violations), strings.Join(schema.Advisories, " ")), e.planAdvice())
+func describeSchema(in *inputs) string {
+	schema := in.facts.Database.Schema
+	return joinSentences(cmp.Or(firstOf(schema.Violations), strings.Join(schema.Advisories, " ")), planAdvice(in))
 }
 
 // planAdvice returns the next step for a pending plan, or "".
-func (e *evaluation) planAdvice() string {
-	spec := &e.Spec
-	schema := e.facts.Database.Schema
-	advice := e.wording()
+func planAdvice(in *inputs) string {
+	spec := in.spec
+	schema := in.facts.Database.Schema
+	advice := wordingFor(in.facts)
 	switch plan := schema.Plan; {
 	case plan == nil:
 		return ""
@@ -133,9 +113,9 @@ func (e *evaluation) planAdvice() string {
 }
 
 // tableName omits the schema while it is unresolved, that is, without a connection.
-func (r *Resource) tableName() string {
-	if r.SchemaName == "" {
-		return string(r.Spec.Table.Name)
+func tableName(in *inputs) string {
+	if in.schemaName == "" {
+		return string(in.spec.Table.Name)
 	}
-	return r.SchemaName + "." + string(r.Spec.Table.Name)
+	return in.schemaName + "." + string(in.spec.Table.Name)
 }

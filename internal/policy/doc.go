@@ -4,9 +4,9 @@
 //
 // The package does no I/O and depends on no database or broker client. Start with these files:
 //
-//   - evaluate.go: the steps of an evaluation, in order
+//   - evaluate.go: how the status and the decision follow from the inputs
 //   - permissions.go: when a run may renew or delete, and when the table may be migrated
 //   - ready.go: when the resource is Ready
-//   - warnings.go: the events that put records at risk
+//   - loss.go and purge.go: how deletions by other clients are detected
 //   - durations.go: how long records are kept
 package policy

@@ -34,37 +34,53 @@ func effectiveRetention(spec *v1alpha1.MessagingInboxSpec) time.Duration {
 }
 
 // cappedRetention is effectiveRetention, but if period is unset, it is capped at the longer of seven days
-// and required. required is nil if unbounded.
+// and required.
 //
-// The cap keeps a declared year out of places where it would do harm. A keep of a year would postpone a
-// period that is set later. Loss detection would report an emptied table months after its last record.
-// An uncovered transport would stay listed long after its records are gone.
-func cappedRetention(spec *v1alpha1.MessagingInboxSpec, required *time.Duration) time.Duration {
+// Without the cap, a declared year could become a keep of a year, which would postpone a period that is set
+// later.
+func cappedRetention(spec *v1alpha1.MessagingInboxSpec, required time.Duration) time.Duration {
 	if spec.Retention.Period != nil {
 		return effectiveRetention(spec)
 	}
-	limit := redelivery.DefaultInboxRetention
-	if required != nil {
-		limit = max(limit, redelivery.RoundUp(*required))
-	}
+	limit := max(redelivery.DefaultInboxRetention, redelivery.RoundUp(required))
 	return min(effectiveRetention(spec), limit)
 }
 
-// PruneAfter returns the age at which records expire: the period, but at least the required retention. A run
-// keeps expired records while the lease rows need them.
-func (r *Resource) PruneAfter() time.Duration {
-	if status := r.Status.Retention; status != nil && status.Required != nil {
-		return max(Period(&r.Spec), status.Required.Duration)
+// Ages are the ages of a record that follow from the spec.
+type Ages struct {
+	// Required is the required retention before rounding, or nil if it is unbounded.
+	Required *time.Duration
+	// PruneAfter is the age at which records expire: the period, but at least the required retention. A run
+	// keeps expired records while the lease rows need them.
+	PruneAfter time.Duration
+	// lifetime is the age below which neither the resource's runs nor Symfony delete a record.
+	lifetime time.Duration
+}
+
+func agesOf(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement) Ages {
+	pruneAfter := Period(spec)
+	if required, bounded := roundedRetention(spec, requirement); bounded {
+		pruneAfter = max(pruneAfter, required)
 	}
-	return Period(&r.Spec)
+	return Ages{
+		Required:   requiredRetention(spec, requirement),
+		PruneAfter: pruneAfter,
+		lifetime:   min(pruneAfter, effectiveRetention(spec)),
+	}
 }
 
-// lifetime returns the age below which neither the resource's runs nor Symfony delete a record.
-func (r *Resource) lifetime() time.Duration {
-	return min(r.PruneAfter(), effectiveRetention(&r.Spec))
+// roundedRetention returns the required retention as users see it.
+func roundedRetention(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement) (required time.Duration, bounded bool) {
+	return requirement.Recommended(spec.Retention.GetMarginPercent(), effectiveRetention(spec))
 }
 
-// cappedLifetime is lifetime, but at most cappedRetention.
-func (r *Resource) cappedLifetime() time.Duration {
-	return min(r.lifetime(), cappedRetention(&r.Spec, r.State.Required))
+func retentionStatus(in *inputs) *v1alpha1.RetentionStatus {
+	status := &v1alpha1.RetentionStatus{
+		ApplicationPeriod: in.spec.Retention.ApplicationPeriod.Compact(),
+		PruneAfter:        v1alpha1.NewCompactDuration(in.ages.PruneAfter),
+	}
+	if required, bounded := roundedRetention(in.spec, in.requirement); bounded {
+		status.Required = v1alpha1.NewCompactDuration(required)
+	}
+	return status
 }

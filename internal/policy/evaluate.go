@@ -2,22 +2,20 @@ package policy
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
+	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
 // Decision is the result of Evaluate.
 type Decision struct {
-	// Resource is a copy of the resource with its next status, conditions and state.
-	*Resource
-
-	// MayRenew, MayDelete and MayMigrate are the permissions; see permissions.go.
-	MayRenew, MayDelete, MayMigrate bool
+	// MessagingInbox is the resource with its next status. It shares memory with the arguments of Evaluate.
+	*v1alpha1.MessagingInbox
+	Permissions
 	// Refusal is the condition that explains why MayDelete is false. It is nil if Facts.Cluster is nil.
 	Refusal *metav1.Condition
 
@@ -25,21 +23,16 @@ type Decision struct {
 	StopRun bool
 	// StartRun is the pruning run to start now, or nil. It deletes only if MayDelete is true.
 	StartRun *Run
-	// CheckQueue is a transport whose table should be checked for Facts.Records.QueuesEmpty, or nil.
-	CheckQueue *v1alpha1.Transport
+
+	// Ages, SchemaName and Renewal configure a run. SchemaName is "" while the schema is unresolved.
+	Ages
+	SchemaName string
+	Renewal    RenewalPlan
+
 	// Events are for the caller to emit. Changes of conditions and warnings are not among them.
 	Events []Event
 	// EndedRuns are the runs that this decision adds to the status, for the caller to log.
 	EndedRuns []EndedRun
-
-	// Renewal configures the renewal step of a run.
-	Renewal RenewalPlan
-	// History is the Facts.Records.History of the next reconcile. It may be nil.
-	History *lossdetect.History
-
-	// clock is the database's time, or the caller's if the database is unreachable. earliest is the earlier
-	// of both. Expiry checks use it, so that one fast clock cannot end a retention early.
-	clock, earliest time.Time
 }
 
 // Event describes a Kubernetes event. Its type is Normal unless Warning is set.
@@ -48,126 +41,128 @@ type Event struct {
 	Warning                 bool
 }
 
-// evaluation holds the inputs and the intermediate results of Evaluate.
-type evaluation struct {
-	Decision
-	facts *Facts
-	now   time.Time
-
-	// connected is true if the database is reachable.
-	connected bool
-	// recreateRefusal explains why a missing table must not be recreated, or is empty.
-	recreateRefusal string
-	pruning         pruningState
-	// storedJobs is the number of the newest Job that the stored status knows.
-	storedJobs int64
-}
-
 // Evaluate decides what may be done for a resource, and computes its next status. It changes neither
-// argument, and starts from the stored status each time. A caller can therefore evaluate the facts that
-// it has, act, add the outcome to the facts, and evaluate again. Only the last status is stored.
+// argument. A caller that has started or stopped a Job adds the outcome to the facts, and evaluates the
+// same resource again.
 func Evaluate(inbox *v1alpha1.MessagingInbox, facts *Facts, now time.Time) *Decision {
-	e := newEvaluation(inbox, facts, now)
+	in := newInputs(inbox, facts, now)
 
-	// Apply the facts to the status and the state. Each phase uses the results of the phases above it.
-	e.determineRetention()
-	e.trackRecords()
-	e.assessRisks()
+	// Find out what has happened since the status was stored.
+	runs := recordRuns(in.stored, facts.Cluster)
+	scan := cmp.Or(facts.Scan, scanOf(runs.LastRun))
+	purges := detectPurges(in)
+	plan := planRenewal(in.spec, in.renews, purges)
+	renewal := renewalStatus(in, plan, scan)
+	foundLoss := detectLoss(in)
+	loss := remainingLoss(in, foundLoss, renewal, scan)
+	schema := schemaStatus(in)
+	transports := transportStatuses(in, schema, purges, loss)
+	table := tableStatus(in, transports)
+	warnings := criticalFirst(
+		recordsLost(in, loss, scan), foreignPurge(in, purges), renewalOverdue(in, renewal), unreadableMessages(scan))
 
-	e.set(
-		e.retentionSafe(),
-		databaseReachable(facts.Database),
-		e.schemaReady(),
-		transactionShared(&e.Spec, facts.Handlers),
-		businessKeysEnforced(&e.Spec, facts.BusinessKeys),
-		e.recordsProtected(),
-		coverageComplete(&e.Spec, e.coverage()),
-	)
-	e.MayRenew = e.mayRenew()
-	e.MayDelete = e.mayDelete()
-	e.MayMigrate = e.mayMigrate()
-	e.planRuns()
+	// Decide what may be done.
+	gates := deletionGates{database: databaseReachable(facts.Database), schema: schemaReady(in, loss), retention: retentionSafe(in)}
+	may := permissions(in, gates, loss)
+	stop := mustStop(in, gates)
+	pruning := describePruning(in, gates, may, stop, runs.LastRun)
 
-	// These conditions describe the outcome of the permissions and the plans.
-	if facts.Cluster != nil {
-		e.set(pruningHealthy(&e.Spec, e.pruning))
+	// Report both.
+	checks := []metav1.Condition{
+		gates.retention,
+		gates.database,
+		gates.schema,
+		transactionShared(in.spec, facts.Handlers),
+		businessKeysEnforced(in.spec, facts.BusinessKeys),
+		recordsProtected(in, warnings, schema, scan),
+		pruningCondition(in, pruning),
+		recordsRenewed(in, renewal, pruning),
+		coverageComplete(in.spec, coverage(in, table, transports)),
 	}
-	e.set(e.recordsRenewed())
-	e.set(e.summary()...)
-	sortConditions(e.Status.Conditions)
-	e.explainRefusals()
-	e.Status.WarningReason = warningReason(e.MessagingInbox)
-
-	e.Status.ObservedGeneration = e.Generation
-	e.save()
-	return &e.Decision
+	status := v1alpha1.MessagingInboxStatus{
+		ObservedGeneration: inbox.Generation,
+		Conditions:         stampConditions(in, slices.Concat(summary(facts, checks), checks)),
+		Warnings:           warnings,
+		WarningReason:      warningReason(in.spec, warnings, table),
+		Retention:          retentionStatus(in),
+		Transports:         transports,
+		Schema:             schema,
+		Table:              table,
+		Pruning:            pruningStatus(in, runs, may),
+		Renewal:            renewal,
+		LastRequest:        lastRequest(in, gates, may, pruning),
+		Loss:               loss,
+	}
+	return &Decision{
+		MessagingInbox: withStatus(inbox, status),
+		Permissions:    may,
+		Refusal:        refusal(in, gates, may, pruning),
+		StopRun:        stop,
+		StartRun:       dueRun(in, may, runs, renewal),
+		Ages:           in.ages,
+		SchemaName:     in.schemaName,
+		Renewal:        plan,
+		Events:         slices.Concat(stopEvents(in.jobs), harmlessLossEvents(in, foundLoss), firstScanEvents(in, renewal, scan)),
+		EndedRuns:      in.jobs.Ended,
+	}
 }
 
-// determineRetention finds out how long the records of which table must be kept.
-func (e *evaluation) determineRetention() {
-	e.updateQueueTables() // which queue tables the schema has
-	// updateRequirement compares the spec with the transports of the stored status, so no step above it
-	// may change Status.Transports.
-	e.updateRequirement() // what the spec requires
-	e.updateSchema()      // which table it is, and whether it was dropped
-}
+// inputs are the arguments of Evaluate, and the values that follow from them alone. No function changes them.
+type inputs struct {
+	inbox  *v1alpha1.MessagingInbox
+	spec   *v1alpha1.MessagingInboxSpec
+	stored *v1alpha1.MessagingInboxStatus
+	facts  *Facts
+	// jobs is zero if the Jobs were not read.
+	jobs PruningJobs
 
-// trackRecords finds out which records exist, and which client has deleted the others.
-func (e *evaluation) trackRecords() {
-	e.updateTable() // the table's size
-	// If the table was replaced, updateSchema has cleared the last records. updateTransports must follow
-	// it, or the records of the new table would be cleared too.
-	e.updateTransports() // which transports have records
-	e.updateUndeclared() // since when the spec has lacked one of them
-	e.recordRuns()       // what our runs have deleted
-	// updateHistory must follow recordRuns, or it would take the deletions of our own run for a loss.
-	e.updateHistory() // what other clients have deleted
-}
+	// now is the caller's time. clock is the database's, or now if the database is unreachable. earliest is
+	// the earlier of both. Expiry checks use it, so that one fast clock cannot end a warning early.
+	now, clock, earliest time.Time
 
-// assessRisks finds out whether renewal and pruning keep up, and what the user must be told.
-func (e *evaluation) assessRisks() {
-	e.updateRenewal()   // whether the scans are in time
-	e.updateBehind()    // whether expired records remain
-	e.updateWarnings()  // which records are at risk
-	e.updateFirstScan() // when renewal began
+	requirement redelivery.Requirement
+	ages        Ages
+	// schemaName is the schema of the table, or "" while it is unresolved.
+	schemaName string
+	// renews is true if runs scan queues.
+	renews bool
 }
 
 // clockTolerance is the apparent clock difference that query latency can explain.
 const clockTolerance = time.Minute
 
-func newEvaluation(inbox *v1alpha1.MessagingInbox, facts *Facts, now time.Time) *evaluation {
-	e := &evaluation{facts: facts, now: now}
-	e.Resource = Load(inbox)
-	e.clock = now
-	e.earliest = now
-	e.standalone = facts.Standalone
-	e.pruning.Standalone = facts.Standalone
-	e.storedJobs = e.State.PruneJobs.Created
-	e.SchemaName = cmp.Or(facts.Database.SchemaName, e.SchemaName)
-	e.connected = facts.Database.Connected()
-	if ahead := facts.Database.ClockAhead; ahead.Abs() >= clockTolerance {
-		e.clock = now.Add(ahead)
-		e.earliest = now.Add(min(ahead, 0))
+func newInputs(inbox *v1alpha1.MessagingInbox, facts *Facts, now time.Time) *inputs {
+	ahead := facts.Database.ClockAhead
+	if ahead.Abs() < clockTolerance {
+		ahead = 0
 	}
-	e.History = e.acknowledge(facts.Records.History)
-	return e
-}
-
-// set records conditions for the current generation. A condition's transition time changes only when
-// its status changes.
-func (e *evaluation) set(conditions ...metav1.Condition) {
-	for _, c := range conditions {
-		if isOmitted(c) {
-			meta.RemoveStatusCondition(&e.Status.Conditions, c.Type)
-			continue
-		}
-		c.ObservedGeneration = e.Generation
-		c.LastTransitionTime = metav1.NewTime(e.now)
-		meta.SetStatusCondition(&e.Status.Conditions, c)
+	requirement := Requirement(&inbox.Spec)
+	schemaName := cmp.Or(facts.Database.SchemaName, string(inbox.Spec.Database.Schema))
+	return &inputs{
+		inbox:       inbox,
+		spec:        &inbox.Spec,
+		stored:      &inbox.Status,
+		facts:       facts,
+		jobs:        cmp.Or(facts.Cluster, &ClusterFacts{}).Pruning,
+		now:         now,
+		clock:       now.Add(ahead),
+		earliest:    now.Add(min(ahead, 0)),
+		requirement: requirement,
+		ages:        agesOf(&inbox.Spec, requirement),
+		schemaName:  schemaName,
+		renews:      scansQueues(inbox, schemaName, facts.Database.Schema.QueueTables),
 	}
 }
 
-// condition returns a condition that has been set.
-func (e *evaluation) condition(conditionType string) *metav1.Condition {
-	return new(*meta.FindStatusCondition(e.Status.Conditions, conditionType))
+func withStatus(inbox *v1alpha1.MessagingInbox, status v1alpha1.MessagingInboxStatus) *v1alpha1.MessagingInbox {
+	next := *inbox
+	next.Status = status
+	return &next
 }
+
+// wholeSeconds truncates a time to the API's precision, so that it survives a round trip unchanged.
+func wholeSeconds(instant time.Time) *metav1.Time {
+	return &metav1.Time{Time: instant.Truncate(time.Second)}
+}
+
+func instantText(instant time.Time) string { return instant.UTC().Format(time.RFC3339) }

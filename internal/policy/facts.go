@@ -1,11 +1,11 @@
 package policy
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/errclass"
-	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 )
 
 // Facts are the observations of one reconcile or command. The zero Facts permit nothing.
@@ -65,8 +65,8 @@ type SchemaFacts struct {
 	Failure *errclass.Failure
 	// Met is true if the table exists and meets the contract.
 	Met bool
-	// WasMissing is true if the first inspection found no table, even if a migration has created it since.
-	WasMissing bool
+	// Missing is true if the inspection found no table.
+	Missing bool
 	// TableID identifies the table within its server. It is empty if there is no table.
 	TableID string
 	// Violations describe how the table breaks the contract, and Reason is the condition reason of the
@@ -96,22 +96,46 @@ func (f SchemaFacts) Usable() bool { return f.Failure == nil && f.Met }
 
 // RecordFacts describes the records in the table.
 type RecordFacts struct {
-	// History is the Decision.History of the last reconcile, or State.History after a restart.
-	History *lossdetect.History
-	// Sample has the table's statistics and the canary check. Evaluate fills in its other fields.
-	Sample *lossdetect.Sample
-	// SampleFailure is the error from sampling. Sample is still set if only the canary check failed.
+	// Sample is nil if the table was not sampled.
+	Sample *TableSample
+	// SampleFailure is the error from sampling. Sample is still set if only its Ends could not be read.
 	SampleFailure *errclass.Failure
-	// Transports is nil if the database is unreachable, or the query ended in TransportsFailure.
+	// Transports is nil if the table is not usable, or the query ended in TransportsFailure.
 	Transports        *TransportSample
 	TransportsFailure *errclass.Failure
-	// QueuesEmpty is true if the table of Decision.CheckQueue holds no message.
+	// QueuesEmpty is true if the table of QueueToCheck holds no message.
 	QueuesEmpty bool
+}
+
+// TableIsEmpty reports whether a query saw every transport name in the table, and found no record. A lease
+// row is no record.
+func (f RecordFacts) TableIsEmpty() bool {
+	sawAll := f.Transports != nil && f.Transports.All
+	return sawAll && len(f.Transports.Others) == 0 && len(f.Transports.LastRecords) == 0
+}
+
+// ends returns TableSample.Ends, or nil if there is no sample.
+func (f RecordFacts) ends() map[string]Ends { return cmp.Or(f.Sample, &TableSample{}).Ends }
+
+// TableSample describes the table's size, and the records of its covered transports.
+type TableSample struct {
+	Rows, Bytes int64
+	// Ends has an entry for each of FollowedTransports. It is nil if the table lacks Symfony's index, or
+	// the query failed.
+	Ends map[string]Ends
+}
+
+// Ends describes both ends of a transport's records.
+type Ends struct {
+	// HasOldest and HasRecent report whether the records in the stored status were found.
+	HasOldest, HasRecent bool
+	// Oldest and Recent are the records to follow from now on. Each is nil if there is no such record.
+	Oldest, Recent *v1alpha1.Record
 }
 
 // TransportSample describes the transport names in the table.
 type TransportSample struct {
-	// Others are names that are not among Resource.KnownTransports.
+	// Others are names that are not among KnownTransports.
 	Others []string
 	// NewestOfOthers maps Others to the time of their newest record, renewed or not, where it is known.
 	NewestOfOthers map[string]time.Time
@@ -140,15 +164,16 @@ type ClusterFacts struct {
 
 // PruningJobs describes the pruning Jobs.
 type PruningJobs struct {
-	// Sequence is State.PruneJobs with the Ended runs recorded.
-	Sequence JobSequence
 	// Ended are the runs whose outcome is not in the status yet, oldest first.
 	Ended []EndedRun
 	// Active is the unfinished run, or nil.
 	Active *ActiveRun
-	// Started is the sequence after the caller has started Decision.StartRun. It is separate, because
-	// the sample of the table was taken while no run was active.
-	Started *JobSequence
+	// LastStart is the start of the newest run that the stored status lacks, or zero. Dry runs do not count.
+	LastStart time.Time
+	// Started names the Job that the caller has just created for Decision.StartRun.
+	Started string
+	// Stopped names the Job that the caller has just deleted for Decision.StopRun. It is the last of Ended.
+	Stopped string
 	// StartRejection and StopRejection are the API server's messages if it refused to create or delete a Job.
 	StartRejection, StopRejection string
 }

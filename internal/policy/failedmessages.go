@@ -1,7 +1,6 @@
 package policy
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -19,14 +18,15 @@ const checkBeforeRetry = "Check failed messages with inbox audit --list before a
 
 // failedMessagesMayPredate reports whether a scanned failure queue may still hold a message that was
 // there at the given time. Only an empty queue rules that out, because created_at restarts at each
-// retry.
-func (r *Resource) failedMessagesMayPredate(instant time.Time, scan *v1alpha1.ScanResult) bool {
-	if !Renews(&r.Spec, r.State.QueueTables) {
+// retry. renewal is nil if no queue is scanned.
+func failedMessagesMayPredate(
+	spec *v1alpha1.MessagingInboxSpec, renewal *v1alpha1.RenewalStatus, scan *v1alpha1.ScanResult, instant time.Time,
+) bool {
+	if renewal == nil {
 		return false
 	}
-	last := cmp.Or(r.Status.Renewal, &v1alpha1.RenewalStatus{}).LastScan
-	stale := last == nil || last.Time.Before(instant)
-	return stale || failedMessagesMayWait(&r.Spec, scan)
+	stale := renewal.LastScan == nil || renewal.LastScan.Time.Before(instant)
+	return stale || failedMessagesMayWait(spec, scan)
 }
 
 // failedMessagesMayWait reports whether the scan failed, or found a message that can have a record
@@ -51,13 +51,27 @@ func failedMessagesMayWait(spec *v1alpha1.MessagingInboxSpec, scan *v1alpha1.Sca
 	})
 }
 
+// remainingLateScan returns the last late scan, unless it was acknowledged or can no longer affect a message.
+func remainingLateScan(in *inputs, recorded *v1alpha1.RenewalStatus, scan *v1alpha1.ScanResult) *metav1.Time {
+	late := recorded.LastLateScan
+	if late == nil || acknowledged(in.inbox, lateScanID(late)) {
+		return nil
+	}
+	if !failedMessagesMayPredate(in.spec, recorded, scan, late.Time) {
+		return nil
+	}
+	return late
+}
+
+func lateScanID(late *metav1.Time) string { return eventID("late", late.Time) }
+
 // renewalOverdue warns while the deadline is missed, and afterwards while messages wait whose records
 // Symfony may have deleted meanwhile.
-func (r *Resource) renewalOverdue(f warningEvidence) *v1alpha1.Warning {
-	switch status := r.Status.Renewal; {
+func renewalOverdue(in *inputs, status *v1alpha1.RenewalStatus) *v1alpha1.Warning {
+	switch {
 	case status == nil:
 		return nil
-	case status.Deadline != nil && f.Now.After(status.Deadline.Time):
+	case missedDeadline(status, in.earliest):
 		return &v1alpha1.Warning{
 			Reason: v1alpha1.ReasonRenewalOverdue, Critical: true,
 			Message: fmt.Sprintf("The records of waiting messages had to be renewed by %s, and were not. "+
@@ -65,21 +79,21 @@ func (r *Resource) renewalOverdue(f warningEvidence) *v1alpha1.Warning {
 				"The condition RecordsRenewed has the next step.", instantText(status.Deadline.Time)),
 		}
 	case status.LastLateScan != nil:
-		id := eventID("late", status.LastLateScan.Time)
+		id := lateScanID(status.LastLateScan)
 		return &v1alpha1.Warning{
 			Reason: v1alpha1.ReasonRenewalOverdue, ID: id,
 			Message: fmt.Sprintf("Renewal resumed late, at %s. Symfony may have deleted records of failed messages by then, "+
 				"so a retry can handle a message twice. %s %s",
-				instantText(status.LastLateScan.Time), checkBeforeRetry, r.untilDrained(id)),
+				instantText(status.LastLateScan.Time), checkBeforeRetry, untilDrained(in.inbox, id)),
 		}
 	}
 	return nil
 }
 
 // untilDrained says when a warning ends that lasts while failed messages wait.
-func (r *Resource) untilDrained(id string) string {
-	return "The warning ends when the failure queues are empty, including delayed retries." +
-		r.offerAcknowledge(" To end it sooner, run: %s", id)
+func untilDrained(inbox *v1alpha1.MessagingInbox, id string) string {
+	return "The warning ends when the failure queues are empty, including delayed retries. " +
+		"To end it sooner, run: " + acknowledgeCommand(inbox, id)
 }
 
 // oldMessagesNote describes messages that may have lost their records before renewal began. Nothing can
@@ -87,51 +101,41 @@ func (r *Resource) untilDrained(id string) string {
 const oldMessagesNote = "Symfony may have deleted the records of old waiting messages before renewal began. " + checkBeforeRetry
 
 // recordsProtected extends RecordsProtected with oldMessagesNote.
-func (e *evaluation) recordsProtected() metav1.Condition {
-	protected := RecordsProtected(e.Status.Warnings)
-	neverConnected := e.Status.Schema == nil // updateSchema sets it, and keeps it during an outage.
+func recordsProtected(in *inputs, warnings []v1alpha1.Warning, schema *v1alpha1.SchemaStatus, scan *v1alpha1.ScanResult) metav1.Condition {
+	protected := RecordsProtected(warnings)
+	neverConnected := schema == nil // It stays during an outage.
 	switch {
 	case protected.Status != metav1.ConditionTrue:
 	case neverConnected:
 		return isUnknown(protected.Type, v1alpha1.ReasonNotInspected, "The records were not inspected.")
-	case e.foundOldMessages():
+	case foundOldMessages(in, scan):
 		protected.Message = oldMessagesNote
 	}
 	return protected
 }
 
-// updateFirstScan sets State.FirstScan, and emits oldMessagesNote as an event for that scan only.
-func (e *evaluation) updateFirstScan() {
-	if !e.State.FirstScan.IsZero() || e.successfulScan() == nil {
-		return
+// firstScanEvents returns oldMessagesNote as an event, if the resource's first scan has just found such messages.
+func firstScanEvents(in *inputs, renewal *v1alpha1.RenewalStatus, scan *v1alpha1.ScanResult) []Event {
+	hasScan := func(status *v1alpha1.RenewalStatus) bool { return status != nil && status.LastScan != nil }
+	isFirstScan := hasScan(renewal) && !hasScan(in.stored.Renewal)
+	if !isFirstScan || !foundOldMessages(in, scan) {
+		return nil
 	}
-	if renewal := e.Status.Renewal; renewal != nil && renewal.LastScan != nil {
-		e.State.FirstScan = renewal.LastScan.UTC()
-	}
-	if e.foundOldMessages() {
-		e.Events = append(e.Events, Event{Reason: "OldMessages", Action: "Scan", Message: oldMessagesNote})
-	}
-}
-
-// successfulScan returns the last scan, or nil if there was none or it failed.
-func (e *evaluation) successfulScan() *v1alpha1.ScanResult {
-	if scan := e.evidence().Scan; scan != nil && !scanFailed(scan) {
-		return scan
-	}
-	return nil
+	return []Event{{Reason: "OldMessages", Action: "Scan", Message: oldMessagesNote}}
 }
 
 // foundOldMessages reports whether the last scan found a message whose record could have expired before
-// renewal began.
-func (e *evaluation) foundOldMessages() bool {
-	scan := e.successfulScan()
-	if scan == nil || e.facts.Standalone { // A check cannot tell when renewal began.
+// renewal began, which it does when the resource is created.
+func foundOldMessages(in *inputs, scan *v1alpha1.ScanResult) bool {
+	if in.facts.Standalone {
+		return false // A check cannot tell when renewal began.
+	}
+	if scan == nil || scanFailed(scan) {
 		return false
 	}
-	renewalStart := cmp.Or(e.State.FirstScan, e.clock)
 	// A longer applicationPeriod is usually set together with the installation.
-	collectedAfter := min(e.Spec.Retention.ApplicationPeriod.Duration(), redelivery.DefaultInboxRetention)
-	return foundMessageBefore(scan, renewalStart.Add(-collectedAfter))
+	collectedAfter := min(in.spec.Retention.ApplicationPeriod.Duration(), redelivery.DefaultInboxRetention)
+	return foundMessageBefore(scan, in.inbox.CreationTimestamp.Add(-collectedAfter))
 }
 
 // scanFailed reports whether a scan has a problem other than unreadable messages, which have their own
@@ -152,7 +156,7 @@ func unreadableMessages(scan *v1alpha1.ScanResult) *v1alpha1.Warning {
 		return nil
 	}
 	return &v1alpha1.Warning{
-		Reason: v1alpha1.ReasonUnreadableMessages, Subject: displayText(scan.FirstUnreadable),
+		Reason:  v1alpha1.ReasonUnreadableMessages,
 		Message: "Pruning is on hold, and Symfony will delete the records that the scan cannot renew: " + scan.Problem + ".",
 	}
 }

@@ -1,162 +1,207 @@
 package policy
 
 import (
-	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/display"
-	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
+	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// ProtectedAge returns the age below which no client may delete a record: the shorter of the required
-// and the effective retention, or cappedRetention if the window is unbounded. It returns 0 if no
-// transport is covered.
-func (r *Resource) ProtectedAge() time.Duration {
+// detectLoss returns the loss that the facts show, or else the stored one. It returns nil if there is none, or
+// if the user has acknowledged it.
+func detectLoss(in *inputs) *v1alpha1.LossStatus {
+	loss := in.stored.Loss
 	switch {
-	case len(CoveredTransports(&r.Spec)) == 0:
-		return 0
-	case r.State.Required == nil:
-		return cappedRetention(&r.Spec, nil)
+	case in.facts.Records.ends() != nil:
+		loss = lossAfterSample(in)
+	case in.facts.Database.Schema.Missing && !awaitsRestore(loss) && hadNeededRecords(in):
+		loss = &v1alpha1.LossStatus{FoundAt: *wholeSeconds(in.clock), TableDropped: true}
+	}
+	if loss == nil || acknowledged(in.inbox, lossID(loss)) {
+		return nil
+	}
+	return loss
+}
+
+// lossAfterSample compares the sample with the followed records. A new loss replaces the stored one, because
+// it ends later.
+func lossAfterSample(in *inputs) *v1alpha1.LossStatus {
+	var anyLost, anyFound bool
+	for _, stored := range FollowedTransports(in.inbox) {
+		ends := in.facts.Records.ends()[stored.Name]
+		if isGone(stored.Recent, ends.HasRecent) && countsAsLoss(in, stored.Recent.HandledAt.Time) {
+			anyLost = true
+		}
+		if ends.HasOldest || ends.HasRecent {
+			anyFound = true
+		}
+	}
+	switch stored := in.stored.Loss; {
+	case awaitsRestore(stored) && anyFound && !anyLost:
+		return nil // The table is back with its records.
+	case awaitsRestore(stored):
+		return &v1alpha1.LossStatus{FoundAt: stored.FoundAt} // It was reported when the table was dropped.
+	case anyLost:
+		return &v1alpha1.LossStatus{FoundAt: *wholeSeconds(in.clock)}
 	default:
-		return min(*r.State.Required, effectiveRetention(&r.Spec))
+		return stored
 	}
 }
 
-// lossUntil returns when the last message of a loss can be redelivered without a manual retry. It
-// returns nil if the window is unbounded.
-func (r *Resource) lossUntil(f warningEvidence) *metav1.Time {
-	if r.State.Required == nil {
-		return nil
-	}
-	return wholeSeconds(f.History.Lost.Until(*r.State.Required).Add(time.Second - 1))
+// hadNeededRecords reports whether the absence of the whole table is a loss. That needs no lookup, so records
+// under ten minutes old count too.
+func hadNeededRecords(in *inputs) bool {
+	return slices.ContainsFunc(FollowedTransports(in.inbox), func(t v1alpha1.TransportStatus) bool {
+		if t.Oldest == nil {
+			return false // The transport had no records. Its lastRecord outlasts them.
+		}
+		recentCounts := t.Recent != nil && countsAsLoss(in, t.Recent.HandledAt.Time)
+		lastCounts := t.LastRecord != nil && countsAsLoss(in, t.LastRecord.Time)
+		return recentCounts || lastCounts
+	})
 }
 
-// recordsLost warns about missing records. Pruning goes on, because it deletes only older records.
-func (r *Resource) recordsLost(f warningEvidence) *v1alpha1.Warning {
-	if f.History == nil || f.History.Lost == nil {
+// countsAsLoss reports whether it is a loss that a transport's recent record of this time is gone.
+//
+// After a pause of the manager, the record stands for newer ones that no sample has seen, so it counts even
+// beyond the required retention. It then counts only for a week, or a declared year would make it a loss that
+// Symfony's default cleanup takes the last record of a quiet transport.
+func countsAsLoss(in *inputs, handled time.Time) bool {
+	limit := redelivery.DefaultInboxRetention
+	if required := in.ages.Required; required != nil {
+		limit = max(limit, *required)
+	}
+	return youngerThan(in, handled, limit) && mustExist(in, handled)
+}
+
+func lossID(loss *v1alpha1.LossStatus) string { return eventID("lost", loss.FoundAt.Time) }
+
+// awaitsRestore reports whether the loss, which may be nil, ends if the followed records are found again.
+func awaitsRestore(loss *v1alpha1.LossStatus) bool { return loss != nil && loss.TableDropped }
+
+// lossUntil returns when the last message of a loss can be redelivered without a manual retry. It returns nil
+// if the window is unbounded.
+func lossUntil(in *inputs, loss *v1alpha1.LossStatus) *metav1.Time {
+	if in.ages.Required == nil {
 		return nil
 	}
-	loss := f.History.Lost
-	warning := &v1alpha1.Warning{Reason: v1alpha1.ReasonRecordsLost, ID: loss.ID, Critical: true, Until: r.lossUntil(f)}
-	const restore = "Unless this was intended, pause the workers and restore the records from a backup."
-	const audit = "After a loss or a restore, only the verdict handled of inbox audit --list is an answer."
-	var risk string
-	switch until := warning.Until; {
-	case until == nil:
-		risk = "These messages can be handled twice. " + restore + " " + audit
-	case f.Now.Before(until.Time):
-		risk = fmt.Sprintf("These messages can be handled twice until %s. %s %s", instantText(until.Time), restore, audit)
-	case Renews(&r.Spec, r.State.QueueTables) && failedMessagesMayWait(&r.Spec, f.Scan):
-		warning.Critical = false
-		warning.Until = nil
-		risk = "Some of these messages may wait in a failure queue, and a retry would handle them twice. " +
-			audit + " " + r.untilDrained(loss.ID)
+	return wholeSeconds(loss.FoundAt.Add(*in.ages.Required).Add(time.Second - 1))
+}
+
+// isAcute reports whether a message of the loss can still be redelivered without a manual retry.
+func isAcute(in *inputs, loss *v1alpha1.LossStatus) bool {
+	until := lossUntil(in, loss)
+	return until == nil || in.earliest.Before(until.Time)
+}
+
+// remainingLoss returns the result of detectLoss, or nil if that loss can no longer affect a message.
+func remainingLoss(in *inputs, loss *v1alpha1.LossStatus, renewal *v1alpha1.RenewalStatus, scan *v1alpha1.ScanResult) *v1alpha1.LossStatus {
+	switch {
+	case loss == nil || noMessageWaits(in):
+		return nil
+	case !in.facts.Database.Connected(): // Only the database's clock can end a loss.
+		return loss
+	case isAcute(in, loss) || failedMessagesMayPredate(in.spec, renewal, scan, lossUntil(in, loss).Time):
+		return loss
 	default:
 		return nil
 	}
-	warning.Message = fmt.Sprintf("Table %s lost records of messages that were handled from %s to %s (cause: %s). %s",
-		r.tableName(), instantText(loss.From), instantText(loss.To), loss.Cause, risk)
-	return warning
 }
 
-// endPastEvents forgets a loss or a late scan that can no longer affect a message, and returns the
-// history to use from now on.
-func (r *Resource) endPastEvents(f warningEvidence) *lossdetect.History {
-	if renewal := r.Status.Renewal; renewal != nil && renewal.LastLateScan != nil &&
-		!r.failedMessagesMayPredate(renewal.LastLateScan.Time, f.Scan) {
-		renewal.LastLateScan = nil
+// QueueToCheck returns the transport whose table the caller should check for RecordFacts.QueuesEmpty. It
+// returns nil unless records were lost, and an empty table would make that harmless.
+func QueueToCheck(inbox *v1alpha1.MessagingInbox, facts *Facts, now time.Time) *v1alpha1.Transport {
+	in := newInputs(inbox, facts, now)
+	if detectLoss(in) == nil {
+		return nil
 	}
-	if f.History == nil || f.History.Lost == nil {
-		return f.History
-	}
-	until := r.lossUntil(f)
-	if until == nil || f.Now.Before(until.Time) || r.failedMessagesMayPredate(until.Time, f.Scan) {
-		return f.History
-	}
-	return r.endLoss(f.History)
-}
-
-// endLoss forgets the history's loss and returns the history to use from now on.
-func (r *Resource) endLoss(history *lossdetect.History) *lossdetect.History {
-	r.State.History = history.WithoutLoss()
-	return r.State.History
+	return soleQueueTable(in)
 }
 
 // soleQueueTable returns a transport of the Doctrine table that contains every message that can be
-// redelivered, or nil if a message can be elsewhere. While that table is empty, a loss affects no
-// message.
-func (r *Resource) soleQueueTable() *v1alpha1.Transport {
-	hasUncovered := len(cmp.Or(r.Status.Table, &v1alpha1.TableStatus{}).UncoveredTransports) > 0
-	hasOneQueueTable := r.State.QueueTables <= 1 && inOneTable(&r.Spec)
-	if hasUncovered || !hasOneQueueTable || r.State.Required == nil {
+// redelivered, or nil if a message can be elsewhere.
+func soleQueueTable(in *inputs) *v1alpha1.Transport {
+	found := in.facts.Database.Schema.QueueTables
+	if found == nil || in.ages.Required == nil {
 		return nil
 	}
-	transport := ScannedTransports(&r.Spec)[0]
+	hasOneQueueTable := CountQueueTables(in.spec, in.schemaName, *found) <= 1 && inOneTable(in.spec)
+	if !hasOneQueueTable || len(uncoveredTransports(in)) > 0 {
+		return nil
+	}
+	transport := ScannedTransports(in.spec)[0]
 	if hasOwnURL(transport) {
 		return nil // The manager connects only to the databases of spec.database.
 	}
 	return transport
 }
 
-// usualLeaseRows is how many of a table's rows are assumed to be lease rows if only their number is known.
-// A changed manifest leaves its earlier row for a week.
-const usualLeaseRows = 10
-
-// hadRecords reports whether the table, when last sampled, had protected records that have not
-// expired since. After a pause, they stand for the newer records that no sample has seen.
-func (r *Resource) hadRecords(history *lossdetect.History, now time.Time) bool {
-	switch protected := r.ProtectedAge(); {
-	case history == nil || protected <= 0:
-		return false
-	case r.State.NewestRecord != nil:
-		newest := r.State.NewestRecord.Time
-		return history.Last.Clock.Sub(newest) < protected && now.Sub(newest) < r.cappedLifetime()
-	default: // The table is empty, or lacks the index that gives the ages.
-		return history.Last.Live > usualLeaseRows && now.Sub(history.Last.Clock) < protected
-	}
+// noMessageWaits reports whether no message exists that a loss could affect, as after a staging reset.
+func noMessageWaits(in *inputs) bool {
+	return in.facts.Records.QueuesEmpty && soleQueueTable(in) != nil
 }
 
-// refuseNewTable explains why a missing table must not be recreated, or returns "". Without the table
-// consumers fail safely, but with an empty one they handle redeliveries twice.
-func (r *Resource) refuseNewTable(f warningEvidence) string {
-	history := f.History
-	if history == nil || history.Lost == nil || history.Lost.Cause != lossdetect.CauseDropped {
-		return ""
-	}
-	var end string
-	if until := r.lossUntil(f); until != nil {
-		if !f.Now.Before(until.Time) {
-			return "" // Failed messages are redelivered only by a manual retry.
-		}
-		end = " until " + instantText(until.Time)
-	}
-	return fmt.Sprintf("Table %s was dropped while its records were still needed. "+
-		"It is not recreated%s, because with an empty table messages could be handled twice. "+
-		"Restore it from a backup (id of the loss: %s).", r.tableName(), end, history.Lost.ID)
-}
-
-// foreignPurge warns if another client deletes records that are younger than the effective retention,
-// as workers do that still run with an earlier inbox.retention.
-func (r *Resource) foreignPurge(history *lossdetect.History) *v1alpha1.Warning {
-	effective := effectiveRetention(&r.Spec)
-	if history == nil || history.EarlyPurge == nil || history.EarlyPurge.Age >= effective {
+// harmlessLossEvents returns an event if the result of detectLoss ends because no message waits. Such a loss
+// may never appear in the status.
+func harmlessLossEvents(in *inputs, loss *v1alpha1.LossStatus) []Event {
+	if loss == nil || !noMessageWaits(in) {
 		return nil
 	}
-	purge := history.EarlyPurge
-	warning := &v1alpha1.Warning{Reason: v1alpha1.ReasonForeignPurge, Critical: purge.Age < r.ProtectedAge()}
-	risk := "No message is expected to be redelivered that late."
-	if warning.Critical {
-		risk = "A message can be redelivered later than that, and would be handled twice."
+	message := tableName(in) + " lost records. No message waits now, but some may have been handled twice."
+	return []Event{{Reason: v1alpha1.ReasonRecordsLost, Action: "EndWarning", Warning: true, Message: message}}
+}
+
+// recordsLost warns about missing records. Pruning goes on, because it deletes only older records.
+func recordsLost(in *inputs, loss *v1alpha1.LossStatus, scan *v1alpha1.ScanResult) *v1alpha1.Warning {
+	if loss == nil {
+		return nil
 	}
-	warning.Message = fmt.Sprintf("Records of transport %q in table %s should last %s, "+
-		"but Symfony or another client deleted some after %s or less. "+
-		"%s Check that inbox.retention on every worker matches spec.retention.applicationPeriod, and that no cleanup job "+
-		"deletes from the table. The warning ends once records reach an age of %s.",
-		purge.Transport, r.tableName(), display.Duration(r.lifetime()), display.Duration(purge.Age.Truncate(time.Minute)), risk,
-		display.Duration(purge.RecoveryAge(r.lifetime()).Round(time.Minute)))
-	return warning
+	const restore = "Unless this was intended, pause the workers and restore the records from a backup."
+	const audit = "After a loss or a restore, only the verdict handled of inbox audit --list is an answer."
+	id := lossID(loss)
+	fact := fmt.Sprintf("Table %s lost records of messages that were handled before %s.", tableName(in), instantText(loss.FoundAt.Time))
+	switch {
+	case isAcute(in, loss):
+		until := lossUntil(in, loss)
+		risk := "These messages can be handled twice" + untilClause(until) + "."
+		return &v1alpha1.Warning{
+			Reason: v1alpha1.ReasonRecordsLost, ID: id, Critical: true, Until: until,
+			Message: joinSentences(fact, risk, restore, audit),
+		}
+	case in.renews && failedMessagesMayWait(in.spec, scan):
+		const risk = "Some of these messages may wait in a failure queue, and a retry would handle them twice."
+		return &v1alpha1.Warning{
+			Reason: v1alpha1.ReasonRecordsLost, ID: id,
+			Message: joinSentences(fact, risk, audit, untilDrained(in.inbox, id)),
+		}
+	default:
+		return nil
+	}
+}
+
+// untilClause returns " until TIME", or "" for nil.
+func untilClause(until *metav1.Time) string {
+	if until == nil {
+		return ""
+	}
+	return " until " + instantText(until.Time)
+}
+
+// refusesNewTable reports whether a missing table must not be recreated. Without the table consumers fail
+// safely, but with an empty one they handle redeliveries twice. Failed messages do not count, because only
+// a manual retry redelivers them.
+func refusesNewTable(in *inputs, loss *v1alpha1.LossStatus) bool {
+	dropped := in.facts.Database.Schema.Missing && awaitsRestore(loss)
+	return dropped && isAcute(in, loss) && !noMessageWaits(in)
+}
+
+// describeDrop explains the result of refusesNewTable.
+func describeDrop(in *inputs, loss *v1alpha1.LossStatus) string {
+	return fmt.Sprintf("Table %s was dropped while its records were still needed. "+
+		"It is not recreated%s, because with an empty table messages could be handled twice. "+
+		"Restore it from a backup (id of the loss: %s).", tableName(in), untilClause(lossUntil(in, loss)), lossID(loss))
 }

@@ -2,7 +2,9 @@ package policy
 
 import (
 	"fmt"
+	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
@@ -39,6 +41,53 @@ type pruningState struct {
 
 // deniesRenewal reports whether a failure of the pruning role prevents even a run that only renews.
 func (f RoleFacts) deniesRenewal() bool { return f.Denied != nil && !f.MayRenew }
+
+// overdueSlack is how long a run may exceed its time limit before it is reported as overdue.
+const overdueSlack = 5 * time.Minute
+
+// describePruning returns the state of pruning. stop is the result of mustStop.
+func describePruning(in *inputs, gates deletionGates, may Permissions, stop bool, lastRun *v1alpha1.PruningRun) pruningState {
+	state := pruningState{
+		ScheduleError:   scheduleError(in.spec),
+		Blocker:         gates.firstFalse(),
+		TableBlocker:    in.facts.Database.Schema.DeletionBlocker,
+		AwaitsMigration: in.facts.Standalone && may.MayMigrate,
+		Role:            in.facts.PruningRole,
+		JobRejected:     in.jobs.StartRejection,
+		LastRun:         lastRun,
+		Standalone:      in.facts.Standalone,
+	}
+	switch run := in.jobs.Active; {
+	case stop && in.jobs.StopRejection != "":
+		state.NotStopped = fmt.Sprintf(
+			"Job %[1]s must stop, but its deletion was denied (%[2]s). Run kubectl -n %[3]s delete job %[1]s.",
+			run.Job, in.jobs.StopRejection, in.inbox.Namespace)
+	case run != nil && !stop:
+		state.NotStarted = run.NotStarted
+		state.Overdue = describeOverdue(in, run)
+	}
+	return state
+}
+
+// describeOverdue describes a run that is well past its time limit, or returns "".
+func describeOverdue(in *inputs, run *ActiveRun) string {
+	if in.now.Sub(run.Created) < run.MaxDuration+overdueSlack {
+		return ""
+	}
+	return fmt.Sprintf("Job %[1]s has exceeded spec.pruning.maxDuration by more than %[2]s. Run kubectl -n %[3]s logs job/%[1]s.",
+		run.Job, display.Duration(overdueSlack), in.inbox.Namespace)
+}
+
+// pruningCondition returns PruningHealthy. While the Jobs cannot be read, the stored condition stays.
+func pruningCondition(in *inputs, state pruningState) metav1.Condition {
+	if in.facts.Cluster != nil {
+		return pruningHealthy(in.spec, state)
+	}
+	if stored := meta.FindStatusCondition(in.stored.Conditions, v1alpha1.ConditionPruningHealthy); stored != nil {
+		return *stored
+	}
+	return omitted(v1alpha1.ConditionPruningHealthy)
+}
 
 // pruningHealthy reports whether expired records are being deleted.
 func pruningHealthy(spec *v1alpha1.MessagingInboxSpec, state pruningState) metav1.Condition {

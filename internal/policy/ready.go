@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -16,8 +17,6 @@ import (
 // never Unknown.
 
 var (
-	// summaryTypes summarize the other conditions.
-	summaryTypes = []string{v1alpha1.ConditionReady, v1alpha1.ConditionStalled, v1alpha1.ConditionReconciling}
 	// requiredTypes make Ready False while they are False. Ready reports the first failure.
 	requiredTypes = []string{
 		v1alpha1.ConditionRetentionSafe,
@@ -59,28 +58,34 @@ func Checks() []string { return slices.Concat(requiredTypes, advisoryTypes) }
 // EventTypes returns the condition types whose transitions emit events.
 func EventTypes() []string { return append([]string{v1alpha1.ConditionReady}, Checks()...) }
 
-// sortConditions puts the conditions in display order.
-func sortConditions(conditions []metav1.Condition) {
-	order := slices.Concat(summaryTypes, Checks())
-	slices.SortStableFunc(conditions, func(a, b metav1.Condition) int {
-		return slices.Index(order, a.Type) - slices.Index(order, b.Type)
-	})
+// stampConditions returns the conditions that are in use, with their generations and transition times. A
+// transition time changes only with the condition's status.
+func stampConditions(in *inputs, all []metav1.Condition) []metav1.Condition {
+	var stamped []metav1.Condition
+	for _, c := range all {
+		if isOmitted(c) {
+			continue
+		}
+		// A condition that was copied from the stored status keeps its generation.
+		c.ObservedGeneration = cmp.Or(c.ObservedGeneration, in.inbox.Generation)
+		c.LastTransitionTime = metav1.NewTime(in.now)
+		if before := meta.FindStatusCondition(in.stored.Conditions, c.Type); before != nil && before.Status == c.Status {
+			c.LastTransitionTime = before.LastTransitionTime
+		}
+		stamped = append(stamped, c)
+	}
+	return stamped
 }
 
-// summary returns Ready, Stalled and Reconciling. The last two are omitted unless they are True, as
-// kstatus expects.
-func (e *evaluation) summary() []metav1.Condition {
-	summary := Summarize(e.Status.Conditions, e.facts.Database.Failures()...)
+// summary returns Ready, followed by Stalled or Reconciling if one of them is True.
+func summary(facts *Facts, checks []metav1.Condition) []metav1.Condition {
+	conditions := Summarize(checks, facts.Database.Failures()...)
+	isReady := conditions[0].Status == metav1.ConditionTrue
 	// The controller retries a failed query. A single check cannot, and must not pass without its result.
-	if unread := e.facts.Unread(); e.facts.Standalone && len(unread) > 0 && summary[0].Status == metav1.ConditionTrue {
-		summary[0] = isUnknown(v1alpha1.ConditionReady, unread[0].Reason, "%s", unread[0].Message)
+	if unread := facts.Unread(); facts.Standalone && isReady && len(unread) > 0 {
+		return []metav1.Condition{isUnknown(v1alpha1.ConditionReady, unread[0].Reason, "%s", unread[0].Message)}
 	}
-	for _, conditionType := range summaryTypes {
-		if meta.FindStatusCondition(summary, conditionType) == nil {
-			summary = append(summary, omitted(conditionType))
-		}
-	}
-	return summary
+	return conditions
 }
 
 // Summarize returns Ready and, following kstatus, Reconciling or Stalled. Reconciling means that a

@@ -13,44 +13,68 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// lastRecordInterval is how far lastRecord may lag before it is updated. Without it, every message
-// would change the status.
-const lastRecordInterval = time.Hour
-
-// updateTransports records which covered transports have records, and which transports have records
-// although no resource declares them with an inbox. Such records are never pruned.
-func (e *evaluation) updateTransports() {
-	found := e.facts.Records.Transports
-	if found == nil {
-		return
+// transportStatuses returns the window and the records of each transport. schema is the next status.schema.
+func transportStatuses(in *inputs, schema *v1alpha1.SchemaStatus, purges purges, loss *v1alpha1.LossStatus) []v1alpha1.TransportStatus {
+	replaced := in.stored.Schema != nil && in.stored.Schema.TableID != schema.TableID
+	statuses := make([]v1alpha1.TransportStatus, 0, len(in.requirement.Windows))
+	for _, window := range in.requirement.Windows {
+		stored := storedTransport(in.stored, window.Transport)
+		status := v1alpha1.TransportStatus{
+			Name:         window.Transport,
+			Covered:      window.Covered,
+			LastRecord:   lastRecord(stored, in.facts.Records.Transports, replaced),
+			ForeignPurge: purges[window.Transport],
+		}
+		if window.Bounded {
+			status.Window = v1alpha1.NewCompactDuration(window.Duration)
+		}
+		if window.Covered {
+			status.Oldest, status.Recent = recordsToFollow(in, stored, loss)
+		}
+		statuses = append(statuses, status)
 	}
-	saveLastRecords(e.Status.Transports, found.LastRecords)
-	table := e.tableStatus()
-	table.UncoveredTransports = uncoveredTransports(table.UncoveredTransports, *found, e.KnownTransports(),
-		cappedRetention(&e.Spec, e.State.Required), e.earliest)
+	return statuses
 }
 
-// updateUndeclared records since when a transport that the spec lacks has had recent records. The time is
-// part of the state, so that a restart of the manager does not postpone the alert InboxTransportUndeclared.
-func (e *evaluation) updateUndeclared() {
-	switch {
-	case !HasUndeclaredRecords(e.MessagingInbox):
-		e.State.UndeclaredSince = time.Time{}
-	case e.State.UndeclaredSince.IsZero():
-		e.State.UndeclaredSince = e.now.UTC().Truncate(time.Second)
+// storedTransport returns the stored status of a transport, which has only a name if the transport is new.
+func storedTransport(stored *v1alpha1.MessagingInboxStatus, name string) v1alpha1.TransportStatus {
+	i := slices.IndexFunc(stored.Transports, func(t v1alpha1.TransportStatus) bool { return t.Name == name })
+	if i < 0 {
+		return v1alpha1.TransportStatus{Name: name}
 	}
+	return stored.Transports[i]
 }
 
-// HasUndeclaredRecords reports whether an uncovered transport is absent from the spec and not idle. A
-// transport with inbox: false does not count, because the user has decided about it.
+// lastRecord returns the time of the newest record that the transport has had in this table, or nil. found
+// may be nil.
+func lastRecord(stored v1alpha1.TransportStatus, found *TransportSample, tableReplaced bool) *metav1.Time {
+	last := stored.LastRecord
+	if tableReplaced {
+		last = nil
+	}
+	newest, seen := cmp.Or(found, &TransportSample{}).LastRecords[stored.Name]
+	if seen && (last == nil || newest.After(last.Time)) {
+		return wholeSeconds(newest)
+	}
+	return last
+}
+
+// UndeclaredSince returns since when a transport that the spec lacks has had recent records, or nil. A
+// transport with inbox: false does not count, because the user has decided about it. table may be nil.
+func UndeclaredSince(spec *v1alpha1.MessagingInboxSpec, table *v1alpha1.TableStatus) *metav1.Time {
+	var since *metav1.Time
+	for _, transport := range cmp.Or(table, &v1alpha1.TableStatus{}).UncoveredTransports {
+		isEarliest := since == nil || transport.Since.Before(since)
+		if isEarliest && !declares(spec, transport.Name) {
+			since = &transport.Since
+		}
+	}
+	return since
+}
+
+// HasUndeclaredRecords reports whether a transport that the spec lacks has recent records.
 func HasUndeclaredRecords(inbox *v1alpha1.MessagingInbox) bool {
-	table := inbox.Status.Table
-	if table == nil {
-		return false
-	}
-	return slices.ContainsFunc(table.UncoveredTransports, func(uncovered v1alpha1.UncoveredTransport) bool {
-		return !uncovered.Idle && !declares(&inbox.Spec, uncovered.Name)
-	})
+	return UndeclaredSince(&inbox.Spec, inbox.Status.Table) != nil
 }
 
 // NothingRecorded reports whether the table was sampled, and no record was ever found. A table whose records
@@ -60,7 +84,7 @@ func NothingRecorded(status *v1alpha1.MessagingInboxStatus) bool {
 	if table == nil {
 		return false
 	}
-	isEmpty := table.OldestRecord == nil && len(table.UncoveredTransports) == 0
+	isEmpty := table.Rows == 0 && table.OldestRecord == nil && len(table.UncoveredTransports) == 0
 	wasPruned := status.Pruning != nil && status.Pruning.RowsDeleted > 0 // The sample may be older than that run.
 	return isEmpty && !wasPruned && len(LastRecords(status.Transports)) == 0
 }
@@ -74,28 +98,6 @@ func LastRecords(statuses []v1alpha1.TransportStatus) map[string]time.Time {
 		}
 	}
 	return last
-}
-
-// saveLastRecords stores the times of the newest records in the statuses.
-func saveLastRecords(statuses []v1alpha1.TransportStatus, fresh map[string]time.Time) {
-	// If one time is due, all are saved, so that the status changes only once.
-	due := slices.ContainsFunc(statuses, func(status v1alpha1.TransportStatus) bool {
-		at, seen := fresh[status.Name]
-		return seen && lastRecordLags(status.LastRecord, at)
-	})
-	if !due {
-		return
-	}
-	for i := range statuses {
-		if at, seen := fresh[statuses[i].Name]; seen {
-			statuses[i].LastRecord = wholeSeconds(at)
-		}
-	}
-}
-
-// lastRecordLags reports whether the stored time, which may be nil, must be updated to the newest record.
-func lastRecordLags(stored *metav1.Time, newest time.Time) bool {
-	return stored == nil || newest.Sub(stored.Time) >= lastRecordInterval
 }
 
 // neverRecorded describes the transports that should have records but never had any, or returns "".
@@ -122,51 +124,38 @@ func neverRecorded(spec *v1alpha1.MessagingInboxSpec, last map[string]time.Time)
 // Limits of status.table.uncoveredTransports.
 const (
 	maxUncovered = 10
-	// lastSeenInterval is the minimum time between updates of lastSeen.
-	lastSeenInterval = 24 * time.Hour
 	// idleAfter is the age of the newest record from which a transport counts as idle. Nothing deletes the
 	// records of a removed transport, so their mere presence would warn forever.
 	idleAfter = 7 * 24 * time.Hour
 )
 
-// KnownTransports returns the resource's covered transports and the reserved names.
-func (r *Resource) KnownTransports() []string {
-	return append(CoveredTransports(&r.Spec), v1alpha1.ReservedTransportNames()...)
+// KnownTransports returns the covered transports and the reserved names.
+func KnownTransports(spec *v1alpha1.MessagingInboxSpec) []string {
+	return append(CoveredTransports(spec), v1alpha1.ReservedTransportNames()...)
 }
 
-// uncoveredTransports updates the list of transports that have records but that the resource does not cover.
-// known is the result of KnownTransports. A sample may miss records, so a name stays listed until a
-// complete sample lacks it or it has not been seen for longer than the retention.
-// If there are too many names, idle transports are dropped first.
-func uncoveredTransports(
-	before []v1alpha1.UncoveredTransport, found TransportSample, known []string,
-	retention time.Duration, now time.Time,
-) []v1alpha1.UncoveredTransport {
-	hasWindow := func(name string) bool { return slices.Contains(known, name) }
-	var uncovered []v1alpha1.UncoveredTransport
-	for _, old := range before {
-		seen := slices.Contains(found.Others, old.Name)
-		sinceSeen := now.Sub(old.LastSeen.Time)
-		expired := sinceSeen > retention+lastSeenInterval
-		gone := !seen && (found.All || expired)
-		if hasWindow(old.Name) || gone {
+// uncoveredTransports lists the transports that have recent records but are not covered, in alphabetical
+// order. While the names cannot be read, the stored list stays.
+func uncoveredTransports(in *inputs) []v1alpha1.UncoveredTransport {
+	stored := cmp.Or(in.stored.Table, &v1alpha1.TableStatus{}).UncoveredTransports
+	found := in.facts.Records.Transports
+	if found == nil {
+		return stored
+	}
+	var listed, added []v1alpha1.UncoveredTransport
+	for _, name := range found.Others {
+		if found.isIdle(name, in.earliest) {
 			continue
 		}
-		if seen && sinceSeen >= lastSeenInterval {
-			old.LastSeen = *wholeSeconds(now)
-		}
-		if seen {
-			old.Idle = found.isIdle(old.Name, now)
-		}
-		uncovered = append(uncovered, old)
-	}
-	for _, name := range found.Others {
-		isOld := slices.ContainsFunc(uncovered, func(old v1alpha1.UncoveredTransport) bool { return old.Name == name })
-		if !isOld && !hasWindow(name) {
-			uncovered = append(uncovered, v1alpha1.UncoveredTransport{Name: name, LastSeen: *wholeSeconds(now), Idle: found.isIdle(name, now)})
+		if i := slices.IndexFunc(stored, func(t v1alpha1.UncoveredTransport) bool { return t.Name == name }); i >= 0 {
+			listed = append(listed, stored[i])
+		} else {
+			added = append(added, v1alpha1.UncoveredTransport{Name: name, Since: *wholeSeconds(in.now)})
 		}
 	}
-	uncovered = idleLast(uncovered)[:min(len(uncovered), maxUncovered)]
+	// A new name displaces no listed one, because that would postpone the alert InboxTransportUndeclared.
+	uncovered := slices.Concat(listed, added)
+	uncovered = uncovered[:min(len(uncovered), maxUncovered)]
 	slices.SortFunc(uncovered, func(a, b v1alpha1.UncoveredTransport) int { return cmp.Compare(a.Name, b.Name) })
 	return uncovered
 }
@@ -177,27 +166,11 @@ func (s TransportSample) isIdle(name string, now time.Time) bool {
 	return known && now.Sub(newest) >= idleAfter
 }
 
-// idleLast returns the transports with the idle ones at the end, and otherwise in the same order.
-func idleLast(transports []v1alpha1.UncoveredTransport) []v1alpha1.UncoveredTransport {
-	var recent, idle []v1alpha1.UncoveredTransport
-	for _, transport := range transports {
-		if transport.Idle {
-			idle = append(idle, transport)
-		} else {
-			recent = append(recent, transport)
-		}
-	}
-	return append(recent, idle...)
-}
-
-// neverPruned describes the uncovered transports that the spec still does not cover, or returns "". It omits
-// idle transports.
+// neverPruned describes the uncovered transports that the spec still does not cover, or returns "".
 func neverPruned(spec *v1alpha1.MessagingInboxSpec, uncovered []v1alpha1.UncoveredTransport) string {
 	var undeclared, disabled []string
 	for _, transport := range uncovered {
 		switch {
-		case transport.Idle:
-			continue
 		case !declares(spec, transport.Name):
 			undeclared = append(undeclared, strconv.Quote(transport.Name))
 		case !slices.Contains(CoveredTransports(spec), transport.Name):

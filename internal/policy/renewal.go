@@ -12,7 +12,6 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
-	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
@@ -50,15 +49,15 @@ type RenewalPlan struct {
 	MaxDowntime time.Duration `json:"maxDowntime"`
 }
 
-// planRenewal derives the renewal settings from the spec, the number of queue tables and the age at
-// which records were seen to be deleted. history may be nil.
-func planRenewal(spec *v1alpha1.MessagingInboxSpec, queueTables int, history *lossdetect.History) RenewalPlan {
-	if !Renews(spec, queueTables) {
+// planRenewal derives the renewal settings from the spec. If records were seen to be deleted before
+// applicationPeriod, scans must follow that age instead.
+func planRenewal(spec *v1alpha1.MessagingInboxSpec, renews bool, purges purges) RenewalPlan {
+	if !renews {
 		return RenewalPlan{}
 	}
 	application := spec.Retention.ApplicationPeriod.Duration()
-	if history != nil && history.EarlyPurge != nil {
-		application = min(application, history.EarlyPurge.Age)
+	if _, purge := purges.earliest(); purge != nil {
+		application = min(application, purge.Age.Duration)
 	}
 	rule := leaseRule(spec, application)
 	if RetentionSafe(spec, Requirement(spec)).Status != metav1.ConditionTrue {
@@ -83,7 +82,7 @@ func leaseRule(spec *v1alpha1.MessagingInboxSpec, application time.Duration) lea
 		return rule
 	}
 	rule.Required = *required
-	if byMaxAge := redelivery.Require(transports); redelivery.Protects(cappedRetention(spec, required), byMaxAge, margin) {
+	if byMaxAge := redelivery.Require(transports); redelivery.Protects(cappedRetention(spec, *required), byMaxAge, margin) {
 		rule.RequiredByMaxAge, _ = byMaxAge.WithMargin(margin)
 	}
 	if inOneTable(spec) {
@@ -96,37 +95,66 @@ func leaseRule(spec *v1alpha1.MessagingInboxSpec, application time.Duration) lea
 	return rule
 }
 
-// recordScan adds the scan of a run to the status.
-func recordScan(status *v1alpha1.RenewalStatus, scan *v1alpha1.ScanResult) {
+// recordScans returns the stored status, which may be nil, with the scans of the ended runs.
+func recordScans(stored *v1alpha1.RenewalStatus, ended []EndedRun) *v1alpha1.RenewalStatus {
+	status := stored
+	for _, run := range ended {
+		if !run.DryRun && run.Result.Scan != nil {
+			status = new(recordScan(*cmp.Or(status, &v1alpha1.RenewalStatus{}), run.Result.Scan))
+		}
+	}
+	return status
+}
+
+// recordScan returns the status with the scan of a run.
+func recordScan(status v1alpha1.RenewalStatus, scan *v1alpha1.ScanResult) v1alpha1.RenewalStatus {
 	status.Outboxes = scan.Outboxes
 	if scan.StartedAt == nil {
-		return
+		return status
 	}
 	// The run knows the scans of an earlier resource or of cron. The status knows the deadline of the first scan.
 	if scan.MissedDeadline != nil || status.Deadline.Before(scan.StartedAt) {
 		status.LastLateScan = scan.StartedAt
 	}
 	status.LastScan = scan.StartedAt
-	status.Deadline = nil // updateRenewal sets the next one.
+	status.Deadline = nil // It was the deadline of this scan.
+	return status
 }
 
-// updateRenewal plans the renewal, and sets the deadline of the next scan.
-func (e *evaluation) updateRenewal() {
-	e.Renewal = planRenewal(&e.Spec, e.State.QueueTables, e.History)
-	if !e.Renewal.Enabled || e.facts.Standalone { // The run of a manifest reports a missed deadline itself.
-		e.Status.Renewal = nil
-		return
+// renewalStatus returns the result of all scans, and the deadline of the next. It is nil if no queue is scanned.
+func renewalStatus(in *inputs, plan RenewalPlan, scan *v1alpha1.ScanResult) *v1alpha1.RenewalStatus {
+	if !plan.Enabled || in.facts.Standalone { // The run of a manifest reports a missed deadline itself.
+		return nil
 	}
-	status := cmp.Or(e.Status.Renewal, &v1alpha1.RenewalStatus{})
-	e.Status.Renewal = status
-	switch maxPause := e.Renewal.Rule.MaxPause; {
+	recorded := cmp.Or(recordScans(in.stored.Renewal, in.jobs.Ended), &v1alpha1.RenewalStatus{})
+	return &v1alpha1.RenewalStatus{
+		LastScan:     recorded.LastScan,
+		Deadline:     nextDeadline(recorded, plan.Rule.MaxPause, in.clock),
+		LastLateScan: remainingLateScan(in, recorded, scan),
+		Outboxes:     recorded.Outboxes,
+	}
+}
+
+// nextDeadline returns the time by which the next scan must complete, or nil if there is none.
+func nextDeadline(recorded *v1alpha1.RenewalStatus, maxPause time.Duration, now time.Time) *metav1.Time {
+	switch {
 	case maxPause == 0:
-		status.Deadline = nil
-	case status.LastScan != nil:
-		status.Deadline = wholeSeconds(status.LastScan.Add(maxPause))
-	case status.Deadline == nil: // The first scan gets as much time as any other.
-		status.Deadline = wholeSeconds(e.clock.Add(maxPause))
+		return nil
+	case recorded.LastScan != nil:
+		return wholeSeconds(recorded.LastScan.Add(maxPause))
+	default: // The first scan gets as much time as any other.
+		return cmp.Or(recorded.Deadline, wholeSeconds(now.Add(maxPause)))
 	}
+}
+
+// missedDeadline reports whether the status, which may be nil, has a deadline that has passed.
+func missedDeadline(status *v1alpha1.RenewalStatus, now time.Time) bool {
+	return status != nil && status.Deadline != nil && now.After(status.Deadline.Time)
+}
+
+// scanOf returns the scan of a run. Both may be nil.
+func scanOf(run *v1alpha1.PruningRun) *v1alpha1.ScanResult {
+	return cmp.Or(run, &v1alpha1.PruningRun{}).Scan
 }
 
 // lastScan returns the scan of the last run, or nil. A run that cannot start, or that ended in an
@@ -148,21 +176,14 @@ func (f pruningState) lastScan() *v1alpha1.ScanResult {
 	}
 }
 
-func timeOrNil(t time.Time) *metav1.Time {
-	if t.IsZero() {
-		return nil
-	}
-	return wholeSeconds(t)
-}
-
 // recordsRenewed reports the last run's renewal, unless a problem with the database or the table prevents
 // further runs.
-func (e *evaluation) recordsRenewed() metav1.Condition {
-	if !e.Renewal.Enabled {
+func recordsRenewed(in *inputs, status *v1alpha1.RenewalStatus, pruning pruningState) metav1.Condition {
+	if !in.renews {
 		return omitted(v1alpha1.ConditionRecordsRenewed)
 	}
-	database := &e.facts.Database
-	renewed := renewalCondition(&e.Spec, e.Status.Renewal, cmp.Or(e.facts.Scan, e.pruning.lastScan()), e.clock)
+	database := &in.facts.Database
+	renewed := renewalCondition(in.spec, status, cmp.Or(in.facts.Scan, pruning.lastScan()), in.clock)
 	if renewed.Status == metav1.ConditionFalse {
 		return renewed
 	}
@@ -191,7 +212,7 @@ func renewalCondition(
 	}
 	const resume = "Set spec.suspend to false to resume."
 	switch {
-	case status.Deadline != nil && now.After(status.Deadline.Time):
+	case missedDeadline(status, now):
 		next := cmp.Or(problem, checkBeforeRetry)
 		if spec.Suspend {
 			next = resume

@@ -16,83 +16,87 @@ func RequestID(inbox *v1alpha1.MessagingInbox) string {
 }
 
 // pendingRequest returns the kind of run that is requested and not yet started or refused, or "".
-func (r *Resource) pendingRequest() string {
-	id := RequestID(r.MessagingInbox)
-	if last := r.Status.LastRequest; last != nil && last.ID == id {
+func pendingRequest(inbox *v1alpha1.MessagingInbox) string {
+	id := RequestID(inbox)
+	if last := inbox.Status.LastRequest; last != nil && last.ID == id {
 		return ""
 	}
 	kind, _, _ := strings.Cut(id, "@")
 	return kind
 }
 
-func (r *Resource) pruningRequested() bool {
-	kind := r.pendingRequest()
-	return kind == v1alpha1.RequestPrune || kind == v1alpha1.RequestDryRun
-}
-
-// refuseInvalidRequest refuses a request that is malformed or contradicts the spec.
-func (r *Resource) refuseInvalidRequest() {
-	kind := r.pendingRequest()
-	if kind == "" {
-		return
-	}
-	switch {
-	case kind != v1alpha1.RequestPrune && kind != v1alpha1.RequestDryRun:
-		r.refuseRequest("The annotation " + v1alpha1.RequestAnnotation + " must start with prune@ or dry-run@.")
-	case r.Spec.Suspend:
-		r.refuseRequest("spec.suspend is true. Resume the resource first.")
-	}
-}
-
 // mayStartRequest reports whether a run is requested and permitted.
-func (e *evaluation) mayStartRequest() bool {
-	switch e.pendingRequest() {
+func mayStartRequest(in *inputs, may Permissions) bool {
+	switch pendingRequest(in.inbox) {
 	case v1alpha1.RequestPrune:
-		return e.MayDelete
+		return may.MayDelete
 	case v1alpha1.RequestDryRun:
-		return e.mayDryRun()
+		return may.mayDryRun
 	default:
 		return false
 	}
 }
 
-// explainRefusals sets Refusal, and refuses a pending request that is not permitted or whose Job was
-// rejected.
-func (e *evaluation) explainRefusals() {
-	cluster := e.facts.Cluster
-	if cluster == nil {
-		return
+// lastRequest returns the state of the newest request that was started or refused, or nil.
+func lastRequest(in *inputs, gates deletionGates, may Permissions, pruning pruningState) *v1alpha1.RequestStatus {
+	id := RequestID(in.inbox)
+	if cluster := in.facts.Cluster; cluster != nil && cluster.RequestedJob != "" {
+		return &v1alpha1.RequestStatus{ID: id, Job: cluster.RequestedJob}
 	}
-	if !e.MayDelete {
-		e.Refusal = e.refusalCause(&e.Spec)
+	if cause := requestRefusal(in, gates, may, pruning); cause != "" {
+		return &v1alpha1.RequestStatus{ID: id, Result: string(v1alpha1.RunRefused), Message: cause}
 	}
-	canStart := e.mayStartRequest() && cluster.Pruning.StartRejection == ""
-	if !e.pruningRequested() || canStart {
-		return
+	return finishRequest(in.stored.LastRequest, in.jobs.Ended)
+}
+
+// requestRefusal explains why the pending request is refused. It returns "" if no request is pending, or if
+// its run can start now or later.
+func requestRefusal(in *inputs, gates deletionGates, may Permissions, pruning pruningState) string {
+	kind := pendingRequest(in.inbox)
+	canStart := mayStartRequest(in, may) && in.jobs.StartRejection == ""
+	switch {
+	case kind == "" || canStart:
+		return ""
+	case kind != v1alpha1.RequestPrune && kind != v1alpha1.RequestDryRun:
+		return "The annotation " + v1alpha1.RequestAnnotation + " must start with prune@ or dry-run@."
+	case in.spec.Suspend:
+		return "spec.suspend is true. Resume the resource first."
+	case in.facts.Cluster == nil:
+		return "" // The request waits until the Jobs can be read.
 	}
-	spec := e.Spec
-	if e.pendingRequest() == v1alpha1.RequestDryRun {
+	spec := *in.spec
+	if kind == v1alpha1.RequestDryRun {
 		spec.Pruning.Suspend = false // It does not stop a dry run, and would hide the cause.
 	}
-	cause := e.refusalCause(&spec)
-	e.refuseRequest(fmt.Sprintf("%s is %s (%s). %s", cause.Type, cause.Status, cause.Reason, cause.Message))
+	cause := refusalCause(&spec, gates, pruning)
+	return fmt.Sprintf("%s is %s (%s). %s", cause.Type, cause.Status, cause.Reason, cause.Message)
+}
+
+// refusal returns Decision.Refusal.
+func refusal(in *inputs, gates deletionGates, may Permissions, pruning pruningState) *metav1.Condition {
+	if may.MayDelete || in.facts.Cluster == nil {
+		return nil
+	}
+	return refusalCause(in.spec, gates, pruning)
 }
 
 // refusalCause returns the condition that explains why a run of the spec cannot delete.
-func (e *evaluation) refusalCause(spec *v1alpha1.MessagingInboxSpec) *metav1.Condition {
-	return cmp.Or(e.failingGate(), new(pruningHealthy(spec, e.pruning)))
+func refusalCause(spec *v1alpha1.MessagingInboxSpec, gates deletionGates, pruning pruningState) *metav1.Condition {
+	return cmp.Or(gates.firstNotTrue(), new(pruningHealthy(spec, pruning)))
 }
 
-func (r *Resource) refuseRequest(message string) {
-	r.Status.LastRequest = &v1alpha1.RequestStatus{
-		ID: RequestID(r.MessagingInbox), Result: string(v1alpha1.RunRefused), Message: message,
+// finishRequest returns the request, which may be nil, with the outcome of its Job if that has ended.
+func finishRequest(request *v1alpha1.RequestStatus, ended []EndedRun) *v1alpha1.RequestStatus {
+	for _, run := range ended {
+		if startedBy(request, run.Result.Job) {
+			result, message := run.Outcome()
+			return &v1alpha1.RequestStatus{ID: request.ID, Job: request.Job, Result: string(result), Message: message}
+		}
 	}
+	return request
 }
 
-// finishRequest records the outcome of a Job if the last request started it.
-func (r *Resource) finishRequest(job, result, message string) {
-	if last := r.Status.LastRequest; last != nil && last.Job == job {
-		last.Result = result
-		last.Message = message
-	}
+// startedBy reports whether the request, which may be nil, started the Job.
+func startedBy(request *v1alpha1.RequestStatus, job string) bool {
+	return request != nil && request.Job == job
 }

@@ -54,49 +54,46 @@ func RetentionSafe(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Req
 }
 
 // retentionSafe extends RetentionSafe with notes.
-func (e *evaluation) retentionSafe() metav1.Condition {
-	safe := RetentionSafe(&e.Spec, Requirement(&e.Spec))
-	if safe.Status == metav1.ConditionTrue {
-		safe = withNotes(safe, e.longDefaultNote())
-	}
-	return withNotes(safe, e.facts.Records.lossDetectionNote(), e.symfonyFirstNote())
+func retentionSafe(in *inputs) metav1.Condition {
+	safe := RetentionSafe(in.spec, in.requirement)
+	return withNotes(safe, longDefaultNote(in), in.facts.Records.lossDetectionNote(), symfonyFirstNote(in))
 }
 
 // longDefaultNote says that the default period keeps records for longer than a week. It returns "" if
 // a shorter period would not make the table smaller.
-func (e *evaluation) longDefaultNote() string {
-	retention := e.Spec.Retention
+func longDefaultNote(in *inputs) string {
+	retention := in.spec.Retention
 	isLongDefault := retention.Period == nil && retention.ApplicationPeriod.Duration() > redelivery.DefaultInboxRetention
-	periodDecides := e.PruneAfter() == Period(&e.Spec)
+	periodDecides := in.ages.PruneAfter == Period(in.spec)
 	if !isLongDefault || !periodDecides {
 		return ""
 	}
 	return fmt.Sprintf("Records are kept for %s. To make the table smaller, set spec.retention.period "+
 		"once every failure queue is declared and inbox lint -f runs in every deployment.",
-		display.Duration(e.PruneAfter()))
+		display.Duration(in.ages.PruneAfter))
 }
 
 // symfonyFirstNote says that records can reach applicationPeriod before a run deletes them. That is safe,
 // but leaves the deletion to a handler's transaction. The operator says so only if the period is longer
 // than applicationPeriod, because the status then shows an age that some records never reach.
-func (e *evaluation) symfonyFirstNote() string {
-	application := e.Spec.Retention.ApplicationPeriod.Duration()
-	if period := Period(&e.Spec); period > application {
+func symfonyFirstNote(in *inputs) string {
+	application := in.spec.Retention.ApplicationPeriod.Duration()
+	if period := Period(in.spec); period > application {
 		return fmt.Sprintf("Symfony deletes records after %s on at least one transport. To keep them for the period of %s, "+
 			"raise its inbox.retention to %d seconds or more, then spec.retention.applicationPeriod.",
 			display.Duration(application), display.Duration(period), period/time.Second)
 	}
-	if !e.facts.Standalone {
+	if !in.facts.Standalone {
 		return ""
 	}
 	const note = "Symfony deletes records first, inside a handler. "
-	age := e.PruneAfter()
+	age := in.ages.PruneAfter
 	switch {
-	case age <= application-Schedule(e.MessagingInbox).LongestInterval():
+	case age <= application-Schedule(in.inbox).LongestInterval():
 		return ""
-	case age > Period(&e.Spec):
+	case age > Period(in.spec):
 		return note + "Raise its inbox.retention, then spec.retention.applicationPeriod."
-	case e.Spec.Retention.Period != nil:
+	case in.spec.Retention.Period != nil:
 		return note + "Lower or unset spec.retention.period."
 	default:
 		return note + "Prune more often."

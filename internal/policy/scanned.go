@@ -183,12 +183,17 @@ func OnlyExcludesTable(spec *v1alpha1.MessagingInboxSpec, t *v1alpha1.Transport)
 	return !carriesMessages
 }
 
-// updateQueueTables counts the tables that runs find in the catalog. The last count stays while the catalog
-// cannot be read, so that an outage does not end the deadline.
-func (e *evaluation) updateQueueTables() {
-	if found := e.facts.Database.Schema.QueueTables; found != nil {
-		e.State.QueueTables = CountQueueTables(&e.Spec, e.SchemaName, *found)
+// scansQueues is Renews for SchemaFacts.QueueTables. While the catalog cannot be read, a resource that has
+// scanned is assumed to have a queue table, so that an outage does not end its deadline.
+func scansQueues(inbox *v1alpha1.MessagingInbox, schema string, found *[]string) bool {
+	var queueTables int
+	switch {
+	case found != nil:
+		queueTables = CountQueueTables(&inbox.Spec, schema, *found)
+	case inbox.Status.Renewal != nil:
+		queueTables = 1
 	}
+	return Renews(&inbox.Spec, queueTables)
 }
 
 // isInScannedTable reports whether runs renew the records of the transport's waiting messages. A scan

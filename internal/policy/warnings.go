@@ -1,53 +1,18 @@
 package policy
 
 import (
-	"cmp"
 	"fmt"
-	"slices"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 )
 
-// warningEvidence is the evidence for warnings, in addition to the resource's status and state.
-type warningEvidence struct {
-	// History summarizes the table samples. It is nil before the first sample.
-	History *lossdetect.History
-	// Scan is the scan of the last run, or nil.
-	Scan *v1alpha1.ScanResult
-	// Now is the time of the evaluation.
-	Now time.Time
-}
-
-func (e *evaluation) evidence() warningEvidence {
-	f := warningEvidence{History: e.History, Scan: e.facts.Scan, Now: e.earliest}
-	if pruning := e.Status.Pruning; f.Scan == nil && pruning != nil && pruning.LastRun != nil {
-		f.Scan = pruning.LastRun.Scan
-	}
-	return f
-}
-
-// updateWarnings sets status.warnings.
-func (e *evaluation) updateWarnings() {
-	if e.connected { // requires the database's clock
-		e.History = e.endPastEvents(e.evidence())
-	}
-	e.Status.Warnings = e.warnings(e.evidence())
-}
-
-// warnings returns the events and the evidence that put records at risk, critical ones first. There
-// is at most one warning per reason.
-func (r *Resource) warnings(f warningEvidence) []v1alpha1.Warning {
+// criticalFirst returns the warnings that are not nil, with printable messages and the critical ones first.
+func criticalFirst(warnings ...*v1alpha1.Warning) []v1alpha1.Warning {
 	var critical, others []v1alpha1.Warning
-	for _, w := range []*v1alpha1.Warning{
-		r.recordsLost(f),
-		r.foreignPurge(f.History),
-		r.renewalOverdue(f),
-		unreadableMessages(f.Scan),
-	} {
+	for _, w := range warnings {
 		if w == nil {
 			continue
 		}
@@ -80,35 +45,29 @@ func RecordsProtected(warnings []v1alpha1.Warning) metav1.Condition {
 
 // warningReason returns status.warningReason. A printer column can show only one field, and no other column
 // shows a forgotten transport. A gap that the spec declares, such as inbox: false, is omitted.
-func warningReason(inbox *v1alpha1.MessagingInbox) string {
-	status := &inbox.Status
+func warningReason(spec *v1alpha1.MessagingInboxSpec, warnings []v1alpha1.Warning, table *v1alpha1.TableStatus) string {
 	switch {
-	case len(status.Warnings) > 0:
-		return status.Warnings[0].Reason
-	case HasUndeclaredRecords(inbox):
+	case len(warnings) > 0:
+		return warnings[0].Reason
+	case UndeclaredSince(spec, table) != nil:
 		return v1alpha1.ReasonUncoveredRecords
 	default:
 		return ""
 	}
 }
 
-// acknowledge ends the warning that the annotation names, and returns the history to use from now
-// on. Only a warning in the status can be acknowledged, because the user has seen no other. The
-// state may already hold a later event, so its id must match too.
-func (r *Resource) acknowledge(history *lossdetect.History) *lossdetect.History {
-	id := r.Annotations[v1alpha1.AcknowledgeAnnotation]
-	i := slices.IndexFunc(r.Status.Warnings, func(w v1alpha1.Warning) bool { return w.ID == id })
-	if id == "" || i < 0 {
-		return history
-	}
-	switch renewal := cmp.Or(r.Status.Renewal, &v1alpha1.RenewalStatus{}); {
-	case history != nil && history.Lost != nil && id == history.Lost.ID:
-		return r.endLoss(history)
-	case renewal.LastLateScan != nil && id == eventID("late", renewal.LastLateScan.Time):
-		renewal.LastLateScan = nil
-	}
-	return history
+// acknowledged reports whether the user has ended the warning with this id.
+func acknowledged(inbox *v1alpha1.MessagingInbox, id string) bool {
+	return inbox.Annotations[v1alpha1.AcknowledgeAnnotation] == id
 }
 
-// eventID returns the id of a warning about an event of the given kind.
+// acknowledgeCommand returns the command that ends a warning early. Nothing may follow it in a message, not
+// even a full stop, so that it can be pasted.
+func acknowledgeCommand(inbox *v1alpha1.MessagingInbox, id string) string {
+	return fmt.Sprintf("kubectl annotate --overwrite -n %s messaginginbox/%s %s=%s",
+		inbox.Namespace, inbox.Name, v1alpha1.AcknowledgeAnnotation, id)
+}
+
+// eventID returns the id of a warning about an event of the given kind. It includes the time, so that an
+// annotation that stays in place covers no later event.
 func eventID(kind string, at time.Time) string { return kind + at.UTC().Format("-20060102-150405") }

@@ -122,19 +122,6 @@ func count(declared *int32) redelivery.Count {
 	return redelivery.DeclaredCount(int64(*declared))
 }
 
-// transportStatuses returns each transport's window in status form.
-func transportStatuses(requirement redelivery.Requirement, lastRecords map[string]time.Time) []v1alpha1.TransportStatus {
-	statuses := make([]v1alpha1.TransportStatus, 0, len(requirement.Windows))
-	for _, window := range requirement.Windows {
-		status := v1alpha1.TransportStatus{Name: window.Transport, Covered: window.Covered, LastRecord: timeOrNil(lastRecords[window.Transport])}
-		if window.Bounded {
-			status.Window = &v1alpha1.CompactDuration{Duration: window.Duration}
-		}
-		statuses = append(statuses, status)
-	}
-	return statuses
-}
-
 // ratio converts a decimal number, rounding up to nine places.
 func ratio(declared *intstr.IntOrString) *redelivery.Ratio {
 	if declared == nil {
@@ -156,19 +143,6 @@ func DeclaredMaxAge(failure *v1alpha1.Transport) (field string, longest *v1alpha
 	default:
 		return "maxAge", failure.Redelivery.MaxAge
 	}
-}
-
-// updateRequirement records the windows of the transports and the retention that they require.
-func (e *evaluation) updateRequirement() {
-	requirement := Requirement(&e.Spec)
-	e.State.Required = requiredRetention(&e.Spec, requirement)
-	e.Status.Transports = transportStatuses(requirement, LastRecords(e.Status.Transports))
-	status := &v1alpha1.RetentionStatus{ApplicationPeriod: e.Spec.Retention.ApplicationPeriod.Compact()}
-	if rounded, bounded := requirement.Recommended(e.Spec.Retention.GetMarginPercent(), effectiveRetention(&e.Spec)); bounded {
-		status.Required = &v1alpha1.CompactDuration{Duration: rounded}
-	}
-	e.Status.Retention = status
-	status.PruneAfter = &v1alpha1.CompactDuration{Duration: e.PruneAfter()}
 }
 
 // requiredRetention returns the longest window plus the margin, or nil if it is unbounded.

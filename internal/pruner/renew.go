@@ -47,8 +47,6 @@ type ScanReport struct {
 	// UnreadableMessagesAndSources counts the messages whose ids could not be read, the missing streams and
 	// the other tables that could not be read. It is 0 unless these are the scan's only problem.
 	UnreadableMessagesAndSources int64 `json:"unreadable,omitempty"`
-	// FirstUnreadable names the first such stream or table, or else the row and the queue of the first such message.
-	FirstUnreadable string `json:"firstUnreadable,omitempty"`
 	// MissedDeadline is the deadline by which the scan should have completed, if it was late.
 	MissedDeadline time.Time `json:"missedDeadline,omitzero"`
 	// PausedSince is the previous scan, if the pause met the deadline but exceeded lease.LongPause.
@@ -301,14 +299,8 @@ func (n *renewer) scanReport(outcome scanOutcome, problem string) *ScanReport {
 	report := &ScanReport{
 		RecordsRenewed: n.batcher.renewed, Problem: problem, Queues: n.queues.Queues(n.sources), Outboxes: n.outboxes,
 	}
-	if outcome != scanPartlyUnreadable {
-		return report
-	}
-	sources := n.unreadableSources.Sources
-	report.UnreadableMessagesAndSources = n.unreadableMessages.count + int64(len(sources))
-	report.FirstUnreadable = n.unreadableMessages.first
-	if len(sources) > 0 {
-		report.FirstUnreadable = fmt.Sprintf("%.200s", sources[0])
+	if outcome == scanPartlyUnreadable {
+		report.UnreadableMessagesAndSources = n.unreadableMessages.count + int64(len(n.unreadableSources.Sources))
 	}
 	return report
 }

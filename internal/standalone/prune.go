@@ -41,7 +41,7 @@ func PlanPruning(ctx context.Context, inbox *v1alpha1.MessagingInbox, env runcon
 	}
 	o := gather(ctx, inbox, env, dryRun)
 	decision := evaluate(o)
-	plan := Pruning{Locks: o.Locks, NoRecords: hasNoRecords(o.Facts.Records.Transports)}
+	plan := Pruning{Locks: o.Locks, NoRecords: o.Facts.Records.TableIsEmpty()}
 	if decision.MayDelete || decision.MayRenew {
 		plan.Run = new(runconfig.ForPrune(decision))
 		plan.Run.Prune.DryRun = dryRun
@@ -61,12 +61,6 @@ func PlanPruning(ctx context.Context, inbox *v1alpha1.MessagingInbox, env runcon
 		plan.Warnings = append(plan.Warnings, queuescan.MissingTableWarning(table))
 	}
 	return plan
-}
-
-// hasNoRecords reports whether the sample saw every transport name in the table, and found no record.
-func hasNoRecords(sample *policy.TransportSample) bool {
-	sawAll := sample != nil && sample.All
-	return sawAll && len(sample.Others) == 0 && len(sample.LastRecords) == 0
 }
 
 // refusal describes the condition that forbids deletion.

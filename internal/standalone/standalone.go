@@ -98,9 +98,8 @@ func gather(ctx context.Context, manifest *v1alpha1.MessagingInbox, env runconfi
 		return o
 	}
 	o.InspectTable(ctx)
-	preliminary := evaluate(o)
-	o.InspectRecords(ctx, preliminary)
-	o.SampleTransports(ctx, preliminary)
+	o.InspectRecords(ctx)
+	o.SampleTransports(ctx)
 	o.FindLocks(ctx)
 	return o
 }

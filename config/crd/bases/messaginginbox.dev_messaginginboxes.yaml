@@ -1423,6 +1423,23 @@ spec:
                 required:
                 - id
                 type: object
+              loss:
+                description: loss describes the last loss of records, for as long
+                  as it can affect a message.
+                properties:
+                  foundAt:
+                    description: foundAt is when the operator found that records were
+                      missing.
+                    format: date-time
+                    type: string
+                  tableDropped:
+                    description: |-
+                      tableDropped is true from a DROP of the table until the operator can read records again. If the
+                      records in status.transports are back by then, the loss ends.
+                    type: boolean
+                required:
+                - foundAt
+                type: object
               observedGeneration:
                 description: observedGeneration is the newest generation of the spec
                   that was reconciled.
@@ -1431,6 +1448,16 @@ spec:
               pruning:
                 description: pruning describes the last and the next run.
                 properties:
+                  activeJob:
+                    description: activeJob is the name of the Job of the unfinished
+                      run. No other run starts while it is set.
+                    type: string
+                  behindSince:
+                    description: |-
+                      behindSince is the end of the first of the consecutive runs that reported lastingHold. It is omitted
+                      if the last run did not, or while pruning is suspended.
+                    format: date-time
+                    type: string
                   lastRun:
                     description: lastRun is the last finished run. A dry run is reported
                       only in status.lastRequest.
@@ -1447,6 +1474,8 @@ spec:
                         type: string
                       duration:
                         description: duration of the run.
+                        minLength: 2
+                        pattern: ^([0-9]{1,5}d)?([0-9]{1,5}h)?([0-9]{1,2}m)?([0-9]{1,3}([.][0-9]{1,9})?(s|ms|µs|ns))?$
                         type: string
                       holdUntil:
                         description: |-
@@ -1487,11 +1516,6 @@ spec:
                         description: scan describes the scan of the failure queues
                           and outboxes.
                         properties:
-                          firstUnreadable:
-                            description: firstUnreadable names the first such table
-                              or stream, or else the row and the queue of the first
-                              such message.
-                            type: string
                           missedDeadline:
                             description: missedDeadline is the deadline of the scan,
                               if the run found that it had passed.
@@ -1507,6 +1531,8 @@ spec:
                                 overdue:
                                   description: overdue is how long the oldest of those
                                     messages had been due.
+                                  minLength: 2
+                                  pattern: ^([0-9]{1,5}d)?([0-9]{1,5}h)?([0-9]{1,2}m)?([0-9]{1,3}([.][0-9]{1,9})?(s|ms|µs|ns))?$
                                   type: string
                                 transport:
                                   description: transport is the name of the outbox.
@@ -1591,6 +1617,12 @@ spec:
                     - job
                     - result
                     type: object
+                  lastStart:
+                    description: |-
+                      lastStart is when the last run other than a dry run started. The next run is due at the first
+                      scheduled time after it. It is omitted before the first run, and if a stopped run must be repeated.
+                    format: date-time
+                    type: string
                   nextRun:
                     description: |-
                       nextRun is the time of the next scheduled run. It is omitted while a run may neither delete
@@ -1634,6 +1666,8 @@ spec:
                         overdue:
                           description: overdue is how long the oldest of those messages
                             had been due.
+                          minLength: 2
+                          pattern: ^([0-9]{1,5}d)?([0-9]{1,5}h)?([0-9]{1,2}m)?([0-9]{1,3}([.][0-9]{1,9})?(s|ms|µs|ns))?$
                           type: string
                         transport:
                           description: transport is the name of the outbox.
@@ -1662,11 +1696,15 @@ spec:
                     description: |-
                       pruneAfter is the age at which records expire: period, but at least required. A run keeps expired
                       records for longer while they are on hold.
+                    minLength: 2
+                    pattern: ^([0-9]{1,5}d)?([0-9]{1,5}h)?([0-9]{1,2}m)?([0-9]{1,3}([.][0-9]{1,9})?(s|ms|µs|ns))?$
                     type: string
                   required:
                     description: |-
                       required is the longest redelivery window plus marginPercent, rounded up. It is omitted if a
                       window is unbounded.
+                    minLength: 2
+                    pattern: ^([0-9]{1,5}d)?([0-9]{1,5}h)?([0-9]{1,2}m)?([0-9]{1,3}([.][0-9]{1,9})?(s|ms|µs|ns))?$
                     type: string
                 type: object
               schema:
@@ -1717,7 +1755,8 @@ spec:
                     format: int64
                     type: integer
                   oldestRecord:
-                    description: oldestRecord is the earliest handled_at.
+                    description: oldestRecord is the earliest handled_at of the covered
+                      transports.
                     format: date-time
                     type: string
                   rows:
@@ -1727,39 +1766,33 @@ spec:
                     type: integer
                   uncoveredTransports:
                     description: |-
-                      uncoveredTransports lists transport names found in the table for which no resource declares a
-                      redelivery window. Their records are never pruned.
+                      uncoveredTransports lists the transports that are not declared with an inbox, but of which a record
+                      was written or renewed in the last seven days. Their records are never pruned.
                     items:
                       description: UncoveredTransport is a transport whose records
                         are never pruned.
                       properties:
-                        idle:
-                          description: |-
-                            idle is true if no record of the transport was written or renewed in the last seven days. An idle
-                            transport raises no warning.
-                          type: boolean
-                        lastSeen:
-                          description: |-
-                            lastSeen is when a sample last found a record with this name, accurate to a day. The entry is
-                            removed once the transport has a redelivery window, or when no such record has been seen for
-                            longer than the retention.
-                          format: date-time
-                          type: string
                         name:
                           description: name is the transport name stored in the table,
                             truncated to 190 characters.
                           type: string
+                        since:
+                          description: since is the time since which the transport
+                            has been listed.
+                          format: date-time
+                          type: string
                       required:
-                      - lastSeen
                       - name
+                      - since
                       type: object
                     maxItems: 10
                     type: array
                     x-kubernetes-list-type: atomic
                 type: object
               transports:
-                description: transports shows the redelivery window of each transport.
-                  "inbox window" explains it.
+                description: |-
+                  transports shows the redelivery window of each transport, which "inbox window" explains, and the
+                  records that the operator follows to detect a loss.
                 items:
                   description: TransportStatus describes one transport.
                   properties:
@@ -1767,17 +1800,79 @@ spec:
                       description: covered is true if the inbox records this transport's
                         messages.
                       type: boolean
+                    foreignPurge:
+                      description: foreignPurge is set while another client deletes
+                        the transport's records before their time.
+                      properties:
+                        age:
+                          description: age is the lowest age at which a record was
+                            found deleted. The renewal deadline follows it.
+                          minLength: 2
+                          pattern: ^([0-9]{1,5}d)?([0-9]{1,5}h)?([0-9]{1,2}m)?([0-9]{1,3}([.][0-9]{1,9})?(s|ms|µs|ns))?$
+                          type: string
+                        seenAt:
+                          description: seenAt is when a record was last found deleted
+                            before its time.
+                          format: date-time
+                          type: string
+                      required:
+                      - age
+                      - seenAt
+                      type: object
                     lastRecord:
-                      description: lastRecord is the time of the transport's newest
-                        record, accurate to an hour.
+                      description: |-
+                        lastRecord is the time of the transport's newest record, as of the last reconcile. It stays
+                        after that record has expired.
                       format: date-time
                       type: string
                     name:
                       description: name of the transport.
                       type: string
+                    oldest:
+                      description: |-
+                        oldest is the oldest record of a covered transport. If it is deleted before its time while recent
+                        remains, the operator reports ForeignPurge.
+                      properties:
+                        handledAt:
+                          description: handledAt is when the record was written or
+                            last renewed.
+                          format: date-time
+                          type: string
+                        id:
+                          description: |-
+                            id is the message id. It is omitted if it is too long or not printable. The operator then cannot
+                            tell whether the record is deleted.
+                          maxLength: 256
+                          pattern: ^[^\x00-\x1f\x7f-\x9f]+$
+                          type: string
+                      required:
+                      - handledAt
+                      type: object
+                    recent:
+                      description: |-
+                        recent is the newest record of a covered transport that is at least ten minutes old. If it is
+                        deleted before its time, the operator reports RecordsLost.
+                      properties:
+                        handledAt:
+                          description: handledAt is when the record was written or
+                            last renewed.
+                          format: date-time
+                          type: string
+                        id:
+                          description: |-
+                            id is the message id. It is omitted if it is too long or not printable. The operator then cannot
+                            tell whether the record is deleted.
+                          maxLength: 256
+                          pattern: ^[^\x00-\x1f\x7f-\x9f]+$
+                          type: string
+                      required:
+                      - handledAt
+                      type: object
                     window:
                       description: window is how long after handling a message can
                         be redelivered. It is omitted if unbounded.
+                      minLength: 2
+                      pattern: ^([0-9]{1,5}d)?([0-9]{1,5}h)?([0-9]{1,2}m)?([0-9]{1,3}([.][0-9]{1,9})?(s|ms|µs|ns))?$
                       type: string
                   required:
                   - name
@@ -1816,10 +1911,6 @@ spec:
                       description: reason is the kind of warning. docs/guides/runbook.md
                         has an entry for each.
                       type: string
-                    subject:
-                      description: subject is the queue row, table or stream that
-                        the warning is about.
-                      type: string
                     until:
                       description: until is when the warning ends by itself. If unset,
                         the message says what ends it.
@@ -1832,12 +1923,6 @@ spec:
                 maxItems: 16
                 type: array
                 x-kubernetes-list-type: atomic
-              workingState:
-                description: |-
-                  workingState is the operator's private state. Its format is not part of the API. Do not edit
-                  it: pruning stops if the operator cannot read it.
-                maxLength: 262144
-                type: string
             type: object
         required:
         - spec

@@ -188,8 +188,17 @@ func (v *view) transports(transports []v1alpha1.TransportStatus) {
 		if t.Covered {
 			inbox = "yes"
 		}
-		v.row(t.Name, inbox, length(t.Window), v.when(t.LastRecord))
+		v.row(t.Name, inbox, length(t.Window), v.lastRecord(t.LastRecord))
 	}
+}
+
+// lastRecord gives no exact age for a recent record, because a busy transport has written newer ones since
+// the last reconcile.
+func (v *view) lastRecord(t *metav1.Time) string {
+	if t != nil && v.Now.Sub(t.Time) < time.Hour {
+		return "within 1h"
+	}
+	return v.when(t)
 }
 
 // conditions writes a table of the checks, followed by the messages that need attention and the warnings.

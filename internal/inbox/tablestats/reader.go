@@ -1,11 +1,10 @@
-// Package tablestats reads from the inbox table: record ages, PostgreSQL's cumulative statistics,
-// transport names and canary records. Package lossdetect evaluates them.
+// Package tablestats reads from the inbox table: PostgreSQL's cumulative statistics, the transport names,
+// and the records at both ends of each transport.
 package tablestats
 
 import (
 	"context"
 	"fmt"
-	"strconv"
 	"strings"
 
 	"github.com/jackc/pgx/v5"
@@ -17,6 +16,13 @@ import (
 // maxSteps limits the index lookups of a recursive query, and with that the number of transport names
 // that can be listed.
 const maxSteps = 1000
+
+// Records outside this range of SQL literals are ignored, because the status cannot hold every time that
+// PostgreSQL can.
+const (
+	earliestTime = `'epoch'`
+	latestTime   = `'9999-01-01'`
+)
 
 // orderedReader reads records in time order through an index.
 type orderedReader struct {
@@ -60,34 +66,6 @@ func (o orderedReader) distinctTransportsSQL() string {
 		FROM found WHERE name IS NOT NULL AND step < %[2]d)`, by, maxSteps)
 }
 
-// transports returns the transport names in the table. all is false if there are too many.
-func (o orderedReader) transports(ctx context.Context, tx pgx.Tx) (names []string, all bool, err error) {
-	rows, err := tx.Query(ctx, o.names.Replace(o.distinctTransportsSQL()+` SELECT name::text FROM found ORDER BY step`))
-	if err != nil {
-		return nil, false, err
-	}
-	steps, err := pgx.CollectRows(rows, pgx.RowTo[*string])
-	for _, name := range steps {
-		if name == nil {
-			return names, true, nil
-		}
-		names = append(names, *name)
-	}
-	return nil, false, err
-}
-
-// records returns a FROM item that can be read newest first: a union of per-transport index scans.
-// The result contains placeholders for names.
-func (o orderedReader) records(args *arguments, transports []string) string {
-	names := args.add(transports)
-	scans := make([]string, len(transports))
-	for n := range scans {
-		scans[n] = fmt.Sprintf(`(SELECT "consumer", "message_id", "handled_at" FROM {table} WHERE "consumer" = `+
-			`(%s::text[])[%d] ORDER BY "handled_at" DESC)`, names, n+1)
-	}
-	return "(" + strings.Join(scans, " UNION ALL ") + ")"
-}
-
 // inZone returns an SQL expression that converts value from a timestamptz to the time column's type,
 // or back. AT TIME ZONE does both, depending on the type of value.
 func (o orderedReader) inZone(value string) string {
@@ -95,13 +73,4 @@ func (o orderedReader) inZone(value string) string {
 		return value + " AT TIME ZONE 'UTC'"
 	}
 	return value
-}
-
-// arguments collects the parameters of a statement.
-type arguments []any
-
-// add appends a parameter and returns its placeholder.
-func (a *arguments) add(value any) string {
-	*a = append(*a, value)
-	return "$" + strconv.Itoa(len(*a))
 }

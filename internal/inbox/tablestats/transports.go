@@ -157,9 +157,9 @@ func (o orderedReader) readTimes(
 	if len(names) == 0 {
 		return nil
 	}
-	at := o.inZone("at")
-	rows, err := tx.Query(ctx,
-		o.names.Replace(fmt.Sprintf("SELECT name, %s FROM (%s) AS found WHERE isfinite(at)", at, statement)), names)
+	query := fmt.Sprintf("SELECT name, %s FROM (%s) AS found WHERE at BETWEEN %s AND %s",
+		o.inZone("at"), statement, earliestTime, latestTime)
+	rows, err := tx.Query(ctx, o.names.Replace(query), names)
 	if err != nil {
 		return err
 	}

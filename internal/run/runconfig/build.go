@@ -40,7 +40,7 @@ func ForPrune(d *policy.Decision) Config {
 	config.Table.Schema = d.SchemaName
 	prune := config.Prune
 	prune.RenewOnly = !d.MayDelete
-	prune.Retention.Duration = d.PruneAfter()
+	prune.Retention.Duration = d.PruneAfter
 	prune.Renewal = d.Renewal
 	prune.MaxDuration = pruning.MaxDuration.Duration
 	prune.ExcludedTables, prune.WorkTables = policy.DoctrineTables(&d.Spec, d.SchemaName)
@@ -50,8 +50,8 @@ func ForPrune(d *policy.Decision) Config {
 		prune.DeclaredQueues = declaredQueues(&d.Spec)
 	}
 	prune.NamedTables = policy.NamedTables(&d.Spec)
-	if d.State.Required != nil {
-		prune.Required = &metav1.Duration{Duration: *d.State.Required}
+	if d.Required != nil {
+		prune.Required = &metav1.Duration{Duration: *d.Required}
 	}
 	if pruning.MaxReplicaLag != nil {
 		prune.MaxReplicaLag = pruning.MaxReplicaLag.Duration

@@ -125,7 +125,7 @@ func ScanResult(report *pruner.ScanReport) *v1alpha1.ScanResult {
 	}
 	result := &v1alpha1.ScanResult{
 		RecordsRenewed: report.RecordsRenewed, Problem: report.Problem,
-		Unreadable: report.UnreadableMessagesAndSources, FirstUnreadable: report.FirstUnreadable,
+		Unreadable: report.UnreadableMessagesAndSources,
 	}
 	if !report.StartedAt.IsZero() {
 		result.StartedAt = &metav1.Time{Time: report.StartedAt}
@@ -141,7 +141,7 @@ func ScanResult(report *pruner.ScanReport) *v1alpha1.ScanResult {
 		result.Queues = append(result.Queues, queue)
 	}
 	for _, o := range report.Outboxes {
-		overdue := v1alpha1.CompactDuration{Duration: time.Duration(o.OverdueSeconds) * time.Second}
+		overdue := *v1alpha1.NewCompactDuration(time.Duration(o.OverdueSeconds) * time.Second)
 		result.Outboxes = append(result.Outboxes, v1alpha1.ScannedOutbox{Transport: o.Transport, Waiting: o.Waiting, Overdue: overdue})
 	}
 	return result

@@ -56,7 +56,7 @@ func Descriptions() []Description {
 		descriptions(tableMetrics, "namespace", "name"),
 		descriptions(resourceMetrics, "namespace", "name"),
 		descriptions(transportMetrics, "namespace", "name", "transport"),
-		descriptions(warningMetrics, "namespace", "name", "reason", "severity", "subject"),
+		descriptions(warningMetrics, "namespace", "name", "reason", "severity"),
 		descriptions(conditionMetrics, "namespace", "name", "condition"))
 	slices.SortFunc(all, func(a, b Description) int { return strings.Compare(a.Name, b.Name) })
 	return all
@@ -102,8 +102,7 @@ func (c *Collector) Collect(out chan<- prometheus.Metric) {
 			collect(out, transportMetrics, &transport, resource.namespace, resource.name, transport.Name)
 		}
 		for _, w := range s.Warnings {
-			collect(out, warningMetrics, &w, resource.namespace, resource.name,
-				w.Reason, w.severity(), w.Subject)
+			collect(out, warningMetrics, &w, resource.namespace, resource.name, w.Reason, w.severity())
 		}
 		for condition, status := range s.Conditions {
 			collect(out, conditionMetrics, &status, resource.namespace, resource.name, condition)

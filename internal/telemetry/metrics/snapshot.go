@@ -24,8 +24,8 @@ type Snapshot struct {
 
 // Warning is an entry of status.warnings. A resource has at most one per reason.
 type Warning struct {
-	Reason, Subject string
-	Critical        bool
+	Reason   string
+	Critical bool
 }
 
 func (w *Warning) severity() string {
@@ -44,9 +44,6 @@ type Pruning struct {
 	LastCutoff time.Time
 	// BehindSince is the time since which every run has reported a lasting hold.
 	BehindSince time.Time
-	// LastComplete reports whether the last run deleted all records that it could. It is nil before
-	// the first run.
-	LastComplete *bool
 }
 
 // Transport holds the metric values of one transport.
@@ -64,9 +61,11 @@ type Transport struct {
 
 // Table holds the statistics of the inbox table.
 type Table struct {
-	Bytes, Rows, DeadRows  int64
-	Oldest                 time.Time
-	DuplicatesAndRollbacks *int64
+	Bytes, Rows int64
+	Oldest      time.Time
+	// DeadRows and DuplicatesAndRollbacks are not in the status, so they are nil until this process has
+	// sampled the table.
+	DeadRows, DuplicatesAndRollbacks *int64
 }
 
 // Renewal describes the scans of the queues. It is zero if no queue is scanned.

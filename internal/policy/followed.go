@@ -1,0 +1,83 @@
+package policy
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+)
+
+// The status follows two records of each covered transport, and each reconcile looks them up by key.
+// Renewal, VACUUM FULL and a failover keep the keys, so they raise no alarm.
+//
+//   - If the recent record is gone before its time, records were lost; see loss.go.
+//   - If only the oldest record is, another client deletes by age; see purge.go.
+//
+// A deletion between the two records is not seen. Nor is a TRUNCATE while all records are under ten minutes
+// old, because no record is followed as recent yet.
+
+// FollowedTransports returns the stored status of each covered transport.
+func FollowedTransports(inbox *v1alpha1.MessagingInbox) []v1alpha1.TransportStatus {
+	var followed []v1alpha1.TransportStatus
+	for _, name := range CoveredTransports(&inbox.Spec) {
+		followed = append(followed, storedTransport(&inbox.Status, name))
+	}
+	return followed
+}
+
+// recordsToFollow returns the records of a covered transport that the next reconcile looks up.
+func recordsToFollow(in *inputs, stored v1alpha1.TransportStatus, loss *v1alpha1.LossStatus) (oldest, recent *v1alpha1.Record) {
+	if ends, sampled := in.facts.Records.ends()[stored.Name]; sampled {
+		return ends.Oldest, ends.Recent
+	}
+	// The records of a dropped table are kept only to recognize a restore. Once the loss has ended, they
+	// would report it again.
+	dropped := in.facts.Database.Schema.Missing || awaitsRestore(in.stored.Loss)
+	if dropped && !awaitsRestore(loss) {
+		return nil, nil
+	}
+	return stored.Oldest, stored.Recent
+}
+
+// isGone reports whether a followed record, which may be nil, was looked up and not found.
+func isGone(record *v1alpha1.Record, found bool) bool {
+	return record != nil && record.ID != "" && !found
+}
+
+// clockSlack is how much an application's clock may differ from the database's.
+const clockSlack = 5 * time.Minute
+
+// youngerThan reports whether a record of this time has not reached the age by any client's clock.
+func youngerThan(in *inputs, handled time.Time, age time.Duration) bool {
+	return in.clock.Add(clockSlack).Sub(handled) < age
+}
+
+// mustExist reports whether a record of this time is too young for the resource's runs and for Symfony.
+func mustExist(in *inputs, handled time.Time) bool {
+	return youngerThan(in, handled, shortestLifetime(in)) && !expiredInRun(in, handled)
+}
+
+// shortestLifetime returns the lowest Ages.lifetime since the followed records were chosen. The stored status
+// and the active run can stem from an earlier spec.
+func shortestLifetime(in *inputs) time.Duration {
+	lifetime := in.ages.lifetime
+	if stored := in.stored.Retention; stored != nil && stored.PruneAfter != nil {
+		application := v1alpha1.ApplicationPeriod(stored.ApplicationPeriod).Duration()
+		lifetime = min(lifetime, stored.PruneAfter.Duration, application)
+	}
+	if run := in.jobs.Active; run != nil && !run.RenewOnly {
+		lifetime = min(lifetime, run.Retention)
+	}
+	return lifetime
+}
+
+// expiredInRun reports whether an ended run may have deleted a record of this time. The stored run counts,
+// because the pod of a stopped run goes on for a moment.
+func expiredInRun(in *inputs, handled time.Time) bool {
+	expiredIn := func(run *v1alpha1.PruningRun) bool {
+		return run != nil && run.Cutoff != nil && handled.Before(run.Cutoff.Time)
+	}
+	stored := cmp.Or(in.stored.Pruning, &v1alpha1.PruningStatus{}).LastRun
+	return expiredIn(stored) || slices.ContainsFunc(in.jobs.Ended, func(run EndedRun) bool { return expiredIn(run.Result) })
+}
