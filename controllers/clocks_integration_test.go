@@ -10,7 +10,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
@@ -41,6 +40,6 @@ func TestClockAhead_DoesNotRecreateTable(t *testing.T) {
 	s.skewManagerClock(t, largeSkew)
 	pgtest.ExecuteAt(t, s.target(t), "DROP TABLE messenger_inbox")
 	s.step(t)
-	s.mustHaveLost(t, lossdetect.CauseDropped)
+	s.mustHaveLost(t)
 	s.mustBe(t, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonRecordsLost)
 }

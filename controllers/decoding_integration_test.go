@@ -3,10 +3,10 @@
 package controllers
 
 import (
+	"fmt"
 	"testing"
-	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -28,39 +28,23 @@ func TestCRD_AcceptsDaysAndKeepsThem(t *testing.T) {
 	must.Contain(t, string(must.Get(stored.MarshalJSON()).Or(t)), `"period":"30d"`, `"pruneAfter":"30d"`)
 }
 
-// undecodableStatus has a timestamp that the API server accepts and Go rejects.
-const undecodableStatus = `{"renewal": {"lastScan": "2026-01-01t00:00:00z"}}`
-
-func (s *harness) editStatus(t *testing.T, patch string) {
-	t.Helper()
-	must.Succeed(t, kube.Status().Patch(t.Context(), s.inbox.DeepCopy(),
-		client.RawPatch(types.MergePatchType, []byte(`{"status": `+patch+`}`))))
-}
-
-func TestUnreadableStatus_KeepsListsAndValidState(t *testing.T) {
+func TestCRD_RejectsBadDurationInStatus(t *testing.T) {
 	t.Parallel()
 	s := newHarness(t, "")
-	s.step(t)
-	s.editStatus(t, undecodableStatus)
-	var all v1alpha1.MessagingInboxList
-	must.Succeed(t, kube.List(t.Context(), &all, client.InNamespace(s.inbox.Namespace)))
-	must.Equal(t, all.Items[0].Status.Undecodable, true)
-	must.Equal(t, all.Items[0].Status.WorkingState, s.inbox.Status.WorkingState)
-	must.Equal(t, all.Items[0].Status.Schema.TableID, s.inbox.Status.Schema.TableID, "tableID")
+	for _, format := range []string{
+		`{"retention": {"required": %q}}`,
+		`{"transports": [{"name": "orders", "foreignPurge": {"age": %q, "seenAt": "2026-01-01T00:00:00Z"}}]}`,
+	} {
+		must.Succeed(t, s.editStatus(t, fmt.Sprintf(format, "3d12h")))
+		for _, duration := range []string{"", "soon", "1h1", "1h1d", "106752d", "9999999999h"} {
+			patch := fmt.Sprintf(format, duration)
+			must.Equal(t, apierrors.IsInvalid(s.editStatus(t, patch)), true, "rejection of", patch)
+		}
+	}
 }
 
-func TestUnreadableStatus_IsRebuilt(t *testing.T) {
-	t.Parallel()
-	s := newHarness(t, "pruning: {schedule: '* * * * *'}")
-	s.runNow(t)
-	for _, patch := range []string{undecodableStatus, `{"workingState": "{\"version\":99}"}`, `{"workingState": null}`} {
-		before := s.inbox.Status.Pruning.LastRun.Job
-		s.editStatus(t, patch)
-		s.restart(t)
-		s.advance(t, 2*time.Minute)
-		must.Equal(t, s.inbox.Status.Undecodable, false, "undecodable after", patch)
-		s.mustBeSafe(t)
-		must.Equal(t, s.runJob(t).Job != before, true, "a new run after", patch)
-		s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
-	}
+// editStatus applies a JSON merge patch to the status.
+func (s *harness) editStatus(t *testing.T, patch string) error {
+	t.Helper()
+	return kube.Status().Patch(t.Context(), s.inbox.DeepCopy(), client.RawPatch(types.MergePatchType, []byte(`{"status": `+patch+`}`)))
 }

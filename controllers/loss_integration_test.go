@@ -11,7 +11,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
@@ -58,10 +57,10 @@ func (s *harness) mustBeSafe(t *testing.T) {
 	}
 }
 
-// mustHaveLost asserts that a loss with the given cause is reported, and returns it.
-func (s *harness) mustHaveLost(t *testing.T, cause lossdetect.Cause) v1alpha1.Warning {
+// mustHaveLost asserts that a loss is reported, and returns it.
+func (s *harness) mustHaveLost(t *testing.T) v1alpha1.Warning {
 	t.Helper()
-	warning := s.mustWarn(t, v1alpha1.ReasonRecordsLost, string(cause))
+	warning := s.mustWarn(t, v1alpha1.ReasonRecordsLost)
 	must.Equal(t, warning.Critical, true, "critical")
 	return warning
 }
@@ -81,7 +80,7 @@ func TestLoss_EndsOnAcknowledgementOrExpiry(t *testing.T) {
 	s.step(t)
 	must.Equal(t, s.inbox.ResourceVersion, version, "a restart changed the finding:", first, "then", s.inbox.Status.Warnings)
 
-	nextID := s.history().Lost.FoundAt.Add(1100 * time.Millisecond) // loss IDs have one-second resolution
+	nextID := s.inbox.Status.Loss.FoundAt.Add(1100 * time.Millisecond) // loss IDs have one-second resolution
 	s.acknowledge(t, first.ID)
 	s.mustBeSafe(t)
 	drain(s.events)
@@ -95,7 +94,7 @@ func TestLoss_EndsOnAcknowledgementOrExpiry(t *testing.T) {
 	if reported := drain(s.events); !containsText(reported, "Warning RecordsLost") {
 		t.Errorf("events = %q", reported)
 	}
-	time.Sleep(time.Until(s.history().Lost.FoundAt.Add(1100 * time.Millisecond)))
+	time.Sleep(time.Until(s.inbox.Status.Loss.FoundAt.Add(1100 * time.Millisecond)))
 	pgtest.ExecuteAt(t, s.target(t), "TRUNCATE messenger_inbox")
 	s.step(t)
 	third := s.mustWarn(t, v1alpha1.ReasonRecordsLost)
@@ -134,7 +133,7 @@ func TestLoss_BlocksTableRecreation(t *testing.T) {
 			s.restart(t)
 			s.step(t)
 			s.step(t)
-			lost := s.mustHaveLost(t, lossdetect.CauseDropped)
+			lost := s.mustHaveLost(t)
 			s.mustBe(t, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonRecordsLost,
 				"Restore it", lost.ID)
 			if pgtest.ValueAt[int64](t, s.target(t), "SELECT count(*) FROM pg_class WHERE relname = 'messenger_inbox'") != 0 {
@@ -156,7 +155,7 @@ func TestLoss_ClearedByRestoredTable(t *testing.T) {
 	s := newSteadyState(t, steadySpec)
 	pgtest.ExecuteAt(t, s.target(t), "ALTER TABLE messenger_inbox RENAME TO moved")
 	s.step(t)
-	s.mustHaveLost(t, lossdetect.CauseDropped)
+	s.mustHaveLost(t)
 	pgtest.ExecuteAt(t, s.target(t), "ALTER TABLE moved RENAME TO messenger_inbox")
 	s.restart(t)
 	s.step(t)

@@ -24,29 +24,23 @@ func TestSnapshot_UsesCutoffOfLastRun(t *testing.T) {
 			LastRun: &v1alpha1.PruningRun{CompletedAt: metav1.Time{Time: now}, Cutoff: &metav1.Time{Time: cutoff}},
 		},
 	}}
-	must.Equal(t, snapshotOf(&policy.Decision{Resource: policy.Load(inbox)}, now).Pruning.LastCutoff, cutoff, "the cutoff")
+	must.Equal(t, snapshotOf(&policy.Decision{MessagingInbox: inbox}, now).Pruning.LastCutoff, cutoff, "the cutoff")
 }
 
 func TestSnapshot_ReportsSinceWhenPruningIsBehind(t *testing.T) {
 	now := time.Now()
-	resource := policy.Load(&v1alpha1.MessagingInbox{})
-	resource.State.BehindSince = now.Add(-time.Hour)
-	must.Equal(t, snapshotOf(&policy.Decision{Resource: resource}, now).Pruning.BehindSince, now.Add(-time.Hour))
+	inbox := &v1alpha1.MessagingInbox{}
+	inbox.Status.Pruning = &v1alpha1.PruningStatus{BehindSince: &metav1.Time{Time: now.Add(-time.Hour)}}
+	must.Equal(t, snapshotOf(&policy.Decision{MessagingInbox: inbox}, now).Pruning.BehindSince, now.Add(-time.Hour))
 }
 
 func TestSnapshot_ReportsSinceWhenTransportIsUndeclared(t *testing.T) {
 	now := time.Now()
-	resource := policy.Load(&v1alpha1.MessagingInbox{})
-	resource.State.UndeclaredSince = now.Add(-time.Hour)
-	must.Equal(t, snapshotOf(&policy.Decision{Resource: resource}, now).UndeclaredSince, now.Add(-time.Hour))
-}
-
-func TestSnapshot_ReportsWhetherLastRunWasComplete(t *testing.T) {
-	for result, want := range map[v1alpha1.RunResult]bool{v1alpha1.RunDone: true, v1alpha1.RunIncomplete: false} {
-		inbox := &v1alpha1.MessagingInbox{}
-		inbox.Status.Pruning = &v1alpha1.PruningStatus{LastRun: &v1alpha1.PruningRun{Result: result, Cutoff: new(metav1.Now())}}
-		must.Equal(t, *snapshotOf(&policy.Decision{Resource: policy.Load(inbox)}, time.Now()).Pruning.LastComplete, want, result)
+	inbox := &v1alpha1.MessagingInbox{}
+	inbox.Status.Table = &v1alpha1.TableStatus{
+		UncoveredTransports: []v1alpha1.UncoveredTransport{{Name: "mail", Since: metav1.NewTime(now.Add(-time.Hour))}},
 	}
+	must.Equal(t, snapshotOf(&policy.Decision{MessagingInbox: inbox}, now).UndeclaredSince, now.Add(-time.Hour))
 }
 
 func TestSnapshot_ReportsScannedFailureQueue(t *testing.T) {
@@ -87,7 +81,7 @@ spec:
 				Pruning:    &v1alpha1.PruningStatus{LastRun: &v1alpha1.PruningRun{Scan: scan}},
 				Transports: []v1alpha1.TransportStatus{{Name: "failed"}},
 			}
-			snapshot := snapshotOf(&policy.Decision{Resource: policy.Load(inbox)}, now)
+			snapshot := snapshotOf(&policy.Decision{MessagingInbox: inbox}, now)
 
 			failed, renewal := snapshot.Transports[0], snapshot.Renewal
 			must.Equal(t, *cmp.Or(failed.OldestFailedAge, new(time.Duration(-1))), test.want)
@@ -170,7 +164,7 @@ func TestSnapshot_ReportsSinceWhenFirstScanIsPending(t *testing.T) {
 		"a scan has completed":   {renewed(metav1.ConditionFalse), &v1alpha1.RenewalStatus{LastScan: &since}, time.Time{}},
 	} {
 		inbox := &v1alpha1.MessagingInbox{Status: v1alpha1.MessagingInboxStatus{Conditions: test.conditions, Renewal: test.renewal}}
-		must.Equal(t, snapshotOf(&policy.Decision{Resource: policy.Load(inbox)}, time.Now()).Renewal.PendingSince, test.want, name)
+		must.Equal(t, snapshotOf(&policy.Decision{MessagingInbox: inbox}, time.Now()).Renewal.PendingSince, test.want, name)
 	}
 }
 

@@ -10,7 +10,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/test/support/backdate"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -123,5 +122,5 @@ func TestSharedTable_DetectsLossDespitePeerPruning(t *testing.T) {
 	pgtest.ExecuteAt(t, orders.target(t),
 		"DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '50 hours'")
 	orders.advance(t, 5*time.Minute)
-	orders.mustHaveLost(t, lossdetect.CauseDeleted)
+	orders.mustHaveLost(t)
 }

@@ -19,7 +19,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/envtest"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 	"github.com/messaginginbox/operator/internal/manifest"
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/pruner"
@@ -124,11 +123,6 @@ func (s *harness) requiredRetention() time.Duration {
 	return required
 }
 
-// history returns the table history in the manager's memory.
-func (s *harness) history() *lossdetect.History {
-	return s.memoryOf(s.inbox).History
-}
-
 func TestStatus_OutageIsWrittenOnce(t *testing.T) {
 	t.Parallel()
 	s := newHarness(t, "pruning: {suspend: true}")
@@ -167,7 +161,6 @@ func TestStatus_OfHealthyResourceIsShortAndCurrent(t *testing.T) {
 	t.Logf("%d lines:\n%s", lines, text)
 	must.Equal(t, lines <= 140, true, "the output is short")
 	_, status, _ := strings.Cut(text, "\nStatus:\n")
-	status, _, _ = strings.Cut(status, "Working State:") // which comes last
 	must.Contain(t, status, "Last Scan:", "Window:")
 	must.Equal(t, regexp.MustCompile(`(?i)\b(false|unknown|pending|hold|warnings?:).*`).FindString(status), "", "stale or alarming text")
 	must.Equal(t, containsText(drain(s.events), "Warning"), false, "warning events")

@@ -85,7 +85,7 @@ func mustDetectPurge(t *testing.T, s *harness) {
 	})
 	s.step(t)
 	s.mustBeSafe(t)
-	must.Equal(t, s.history().EarlyPurge, nil)
+	must.Equal(t, s.inbox.Status.Transports[0].ForeignPurge, nil)
 }
 
 // countedWrites counts attempted status writes.
@@ -124,7 +124,6 @@ func TestTable_IdleCausesNoWrites(t *testing.T) {
 		t.Errorf("the status was written %d times although nothing changed:\n%+v\n%+v", writes.count, table,
 			s.inbox.Status.Table)
 	}
-	must.Equal(t, s.history().Oldest.Nanosecond() != 0, true, "the restored time keeps its fraction")
 }
 
 func TestMetrics_FollowResourceLifecycle(t *testing.T) {

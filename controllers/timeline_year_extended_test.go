@@ -233,7 +233,7 @@ func TestYear_NeedsNoManualStep(t *testing.T) {
 			l.enqueue("failed", "orders", "declined")
 			l.sql("INSERT INTO messenger_messages (headers, body, queue_name) VALUES ('[]', 'encrypted', 'failed')")
 			l.pass(9*day, v1alpha1.ReasonUnreadableMessages)
-			must.Contain(l.t, l.inbox.Status.Warnings[0].Subject, "row 2")
+			must.Contain(l.t, l.inbox.Status.Warnings[0].Message, "row 2")
 			l.symfonyRetention = 365 * day
 			l.pass(4*day, v1alpha1.ReasonUnreadableMessages)
 			l.mustReportLastingHold(true)

@@ -46,7 +46,7 @@ func TestCoverage_ReportsUndeclaredTransport(t *testing.T) {
 	s.mustHaveCoverage(t, metav1.ConditionFalse, v1alpha1.ReasonUncoveredRecords, `"mail"`, `"orders"`, "are never pruned")
 }
 
-func TestCoverage_OnlyListsIdleUndeclaredTransport(t *testing.T) {
+func TestCoverage_IgnoresIdleUndeclaredTransport(t *testing.T) {
 	t.Parallel()
 	s := newHarness(t, "pruning: {suspend: true}\n  retention: {applicationPeriod: 365d}")
 	s.step(t)
@@ -55,9 +55,7 @@ func TestCoverage_OnlyListsIdleUndeclaredTransport(t *testing.T) {
 	s.advance(t, time.Minute)
 	s.mustHaveCoverage(t, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
 	must.Equal(t, s.inbox.Status.WarningReason, "")
-	if uncovered := s.inbox.Status.Table.UncoveredTransports; len(uncovered) != 1 || !uncovered[0].Idle {
-		t.Errorf("uncovered transports = %+v, want mail as idle", uncovered)
-	}
+	must.Equal(t, len(s.inbox.Status.Table.UncoveredTransports), 0, "uncovered transports")
 
 	pgtest.ExecuteAt(t, s.target(t), `INSERT INTO messenger_inbox VALUES ('mail', '2', now() - interval '6 days')`)
 	s.advance(t, time.Minute)
