@@ -41,7 +41,7 @@ type deployment struct {
 	scans      scans
 	// countsTrips selects the assumption of package lease: at most two trips in a row without being seen, with
 	// stays of any length between them. Otherwise a message makes any number of trips, but is redispatched
-	// unseen only once, and only one of its unseen stays is long.
+	// unseen only once, and only one of its unseen stays is long. If it does both, its trips count again.
 	countsTrips bool
 	// honorsMaxAge makes messages obey maxAge in scanned queues too.
 	honorsMaxAge bool
@@ -281,7 +281,10 @@ func (e *episode) startTrip() {
 		return
 	}
 	e.used.trips++
-	if e.countsTrips && e.used.trips > 2+e.extraTrips {
+	// Two trips back to back can span two marks, and a long stay lets a third trip meet the next one. The
+	// contract lists that case under "The message is in transit during every scan".
+	spansThreeMarks := e.used.unseenRedispatch && e.used.longUnseenStay
+	if (e.countsTrips || spansThreeMarks) && e.used.trips > 2+e.extraTrips {
 		e.used.lastDelivery = min(e.used.lastDelivery, e.now)
 	}
 }
