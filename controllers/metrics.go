@@ -20,6 +20,13 @@ func (r *Reconciler) publishMetrics(s *scope, d *policy.Decision) {
 	if s.DB != nil {
 		snapshot.SchemaInspected = new(s.Facts.Database.Schema.Failure == nil)
 	}
+	// The status keeps the oldest record of the last sample. Later runs may have deleted that record, so its
+	// time would fire the alert InboxPruningBehind.
+	sample := s.Facts.Records.Sample
+	readOldest := sample != nil && sample.Ends != nil
+	if snapshot.Table != nil && !readOldest {
+		snapshot.Table.Oldest = time.Time{}
+	}
 	m := r.memoryOf(s.Inbox)
 	if s.Counters != nil {
 		m.addCounters(s.Counters)

@@ -34,9 +34,9 @@ var tableMetrics = []metric[Table]{
 	{"table_size_bytes", func(t *Table) *float64 { return count(&t.Bytes) },
 		"Size of the inbox table, including indexes."},
 	{"table_dead_rows", func(t *Table) *float64 { return count(t.DeadRows) },
-		"Dead rows that have not been vacuumed."},
+		"Dead rows that have not been vacuumed. Absent until the manager has sampled the table."},
 	{"table_oldest_record_timestamp_seconds", func(t *Table) *float64 { return unix(t.Oldest) },
-		"Time of the oldest record of the covered transports."},
+		"Time of the oldest record of the covered transports. Absent if the last reconcile could not read it."},
 	{"duplicates_and_rollbacks_total", func(t *Table) *float64 { return count(t.DuplicatesAndRollbacks) },
 		"Skipped duplicates plus rolled-back handlers, estimated from the table's insert and live-row counters."},
 }

@@ -22,7 +22,7 @@ func fullSnapshot() *Snapshot {
 	at := time.Unix(1_750_000_000, 500_000_000)
 	return &Snapshot{
 		Table: &Table{
-			Bytes: 4096, Rows: 100, DeadRows: 7, Oldest: at,
+			Bytes: 4096, Rows: 100, DeadRows: new(int64(7)), Oldest: at,
 			DuplicatesAndRollbacks: new(int64(9)),
 		},
 		SchemaInspected: new(true),
@@ -35,10 +35,10 @@ func fullSnapshot() *Snapshot {
 		},
 		Warnings: []Warning{
 			{Reason: "RecordsLost", Critical: true},
-			{Reason: "UnreadableMessages", Subject: "row 7 of queue failed"},
+			{Reason: "UnreadableMessages"},
 		},
 		Pruning: Pruning{RowsDeleted: 77, LastDuration: new(1500 * time.Millisecond), LastEnd: at,
-			NextRun: at.Add(time.Minute), LastCutoff: at.Add(-194 * time.Hour), LastComplete: new(true), BehindSince: at},
+			NextRun: at.Add(time.Minute), LastCutoff: at.Add(-194 * time.Hour), BehindSince: at},
 		Conditions: map[string]float64{"Ready": 1, "RetentionSafe": 1, "PruningHealthy": 0, "CoverageComplete": -1},
 		Transports: []Transport{
 			{Name: "orders", Window: new(30 * time.Hour)},
