@@ -1,4 +1,4 @@
-# promtool unit tests of alerts.yaml (make test-alerts). Each alert has a firing and a silent case.
+# promtool unit tests of alerts.yaml (make test-alerts). Each alert has a test in which it fires and then ends.
 # exp_alerts is exhaustive: a resource that is not listed must not fire.
 rule_files:
 - alerts.yaml
@@ -12,7 +12,7 @@ tests:
   - series: messaginginbox_condition_status{namespace="shop",name="unknown",condition="RetentionSafe"}
     values: -1x10
   - series: messaginginbox_condition_status{namespace="shop",name="orders",condition="RetentionSafe"}
-    values: 1 0x9
+    values: 1 0x9 1x10
   - series: messaginginbox_condition_status{namespace="shop",name="orders",condition="PruningHealthy"}
     values: 0x120
   alert_rule_test:
@@ -31,18 +31,19 @@ tests:
           For the field to change, run:
           kubectl inbox status -n shop orders
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxretentionunsafe
+  - {alertname: InboxRetentionUnsafe, eval_time: 21m, exp_alerts: []}
 
 - name: broken, healthy, unknown and briefly broken inboxes
   interval: 1m
   input_series:
   - series: messaginginbox_condition_status{namespace="shop",name="orders",condition="SchemaReady"}
-    values: 1 0x20
+    values: 1 0x20 1x10
   - series: messaginginbox_condition_status{namespace="shop",name="orders",condition="TransactionShared"}
     values: 1 -1x20
   - series: messaginginbox_condition_status{namespace="shop",name="billing",condition="SchemaReady"}
     values: 1x20
   - series: messaginginbox_condition_status{namespace="shop",name="billing",condition="TransactionShared"}
-    values: 1 0x20
+    values: 1 0x20 1x10
   - series: messaginginbox_condition_status{namespace="shop",name="unknown",condition="SchemaReady"}
     values: -1x20
   - series: messaginginbox_condition_status{namespace="shop",name="unknown",condition="TransactionShared"}
@@ -52,9 +53,9 @@ tests:
   - series: messaginginbox_schema_inspected{namespace="shop",name="orders"}
     values: 1x20
   - series: messaginginbox_condition_status{namespace="shop",name="unseen",condition="SchemaReady"}
-    values: 0x20
+    values: 0x32
   - series: messaginginbox_schema_inspected{namespace="shop",name="unseen"}
-    values: 0x20
+    values: 0x32
   alert_rule_test:
   - alertname: InboxUnprotected
     eval_time: 5m
@@ -78,17 +79,18 @@ tests:
           For the cause, run:
           kubectl inbox status -n shop billing
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxunprotected
+  - {alertname: InboxUnprotected, eval_time: 32m, exp_alerts: []}
 
 - name: critical warnings alert unless they end soon or another critical alert covers them
   interval: 1m
   input_series:
-  - series: messaginginbox_warning{namespace="shop",name="orders",reason="RecordsLost",severity="critical",subject=""}
+  - series: messaginginbox_warning{namespace="shop",name="orders",reason="RecordsLost",severity="critical"}
     values: _x5 1x20 stale
-  - series: messaginginbox_warning{namespace="shop",name="orders",reason="RenewalOverdue",severity="critical",subject=""}
+  - series: messaginginbox_warning{namespace="shop",name="orders",reason="RenewalOverdue",severity="critical"}
     values: 1x20
-  - series: messaginginbox_warning{namespace="shop",name="orders",reason="ForeignPurge",severity="warning",subject=""}
+  - series: messaginginbox_warning{namespace="shop",name="orders",reason="ForeignPurge",severity="warning"}
     values: 1x20
-  - series: messaginginbox_warning{namespace="staging",name="reset",reason="RecordsLost",severity="critical",subject=""}
+  - series: messaginginbox_warning{namespace="staging",name="reset",reason="RecordsLost",severity="critical"}
     values: _x18 1x5 stale
   alert_rule_test:
   - {alertname: InboxRecordsAtRisk, eval_time: 19m, exp_alerts: []}
@@ -105,16 +107,14 @@ tests:
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrecordsatrisk
   - {alertname: InboxRecordsAtRisk, eval_time: 36m, exp_alerts: []}
 
-- name: other warnings name the current subject
+- name: other warnings alert until they end
   interval: 1m
   input_series:
-  - series: messaginginbox_warning{namespace="shop",name="orders",reason="ForeignPurge",severity="warning",subject="transport mail"}
-    values: 1x9 stale
-  - series: messaginginbox_warning{namespace="shop",name="orders",reason="ForeignPurge",severity="warning",subject="transport orders"}
-    values: _x10 1x10
-  - series: messaginginbox_warning{namespace="shop",name="orders",reason="UnreadableMessages",severity="warning",subject="row 3 of queue failed"}
-    values: 1x20
-  - series: messaginginbox_warning{namespace="shop",name="orders",reason="RecordsLost",severity="critical",subject=""}
+  - series: messaginginbox_warning{namespace="shop",name="orders",reason="ForeignPurge",severity="warning"}
+    values: 1x20 stale
+  - series: messaginginbox_warning{namespace="shop",name="orders",reason="UnreadableMessages",severity="warning"}
+    values: 1x20 stale
+  - series: messaginginbox_warning{namespace="shop",name="orders",reason="RecordsLost",severity="critical"}
     values: 1x20
   alert_rule_test:
   - {alertname: InboxWarning, eval_time: 14m, exp_alerts: []}
@@ -125,7 +125,7 @@ tests:
       exp_annotations:
         summary: Inbox shop/orders has a warning (ForeignPurge).
         description: >-
-          The inbox has the warning ForeignPurge for transport orders.
+          The inbox has the warning ForeignPurge.
           For what happened and what to do, run:
           kubectl inbox status -n shop orders
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxwarning
@@ -133,10 +133,11 @@ tests:
       exp_annotations:
         summary: Inbox shop/orders has a warning (UnreadableMessages).
         description: >-
-          The inbox has the warning UnreadableMessages for row 3 of queue failed.
+          The inbox has the warning UnreadableMessages.
           For what happened and what to do, run:
           kubectl inbox status -n shop orders
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxwarning
+  - {alertname: InboxWarning, eval_time: 31m, exp_alerts: []}
 
 - name: unreadable messages fire one alert at either severity
   interval: 1m
@@ -185,14 +186,14 @@ tests:
   - series: messaginginbox_condition_status{namespace="shop",name="works",condition="PruningHealthy"}
     values: 1x90
   - series: messaginginbox_condition_status{namespace="shop",name="orders",condition="PruningHealthy"}
-    values: 0x90
+    values: 0x90 1x10
   - series: messaginginbox_condition_status{namespace="shop",name="orders",condition="RetentionSafe"}
     values: 1x90
   - series: messaginginbox_condition_status{namespace="shop",name="orders",condition="SchemaReady"}
     values: -1x90
   - series: messaginginbox_table_size_bytes{namespace="shop",name="orders"}
     values: 3221225472x90
-  - series: messaginginbox_warning{namespace="shop",name="orders",reason="ForeignPurge",severity="warning",subject="transport orders"}
+  - series: messaginginbox_warning{namespace="shop",name="orders",reason="ForeignPurge",severity="warning"}
     values: 1x90
   - series: messaginginbox_condition_status{namespace="shop",name="unsafe",condition="PruningHealthy"}
     values: 0x90
@@ -207,7 +208,7 @@ tests:
   - series: messaginginbox_schema_inspected{namespace="shop",name="swallowed"}
     values: 1x90
   - series: messaginginbox_condition_status{namespace="shop",name="unseen",condition="PruningHealthy"}
-    values: 0x90
+    values: 0x90 1x10
   - series: messaginginbox_condition_status{namespace="shop",name="unseen",condition="SchemaReady"}
     values: 0x90
   - series: messaginginbox_schema_inspected{namespace="shop",name="unseen"}
@@ -237,6 +238,7 @@ tests:
           For the cause, run:
           kubectl inbox status -n shop unseen -o wide
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningfails
+  - {alertname: InboxPruningFails, eval_time: 101m, exp_alerts: []}
 
 # A run ends at minute 10, a day after the first that reported the hold. The manager restarts at minute 80.
 # The run that ends at minute 121 has caught up.
@@ -251,8 +253,6 @@ tests:
     values: _x84 -85800x36 stale
   - series: messaginginbox_prune_last_end_timestamp_seconds{namespace="shop",name="orders",pod="b"}
     values: _x84 4200x36 7260x20
-  - series: messaginginbox_prune_last_complete{namespace="shop",name="orders",pod="a"}
-    values: 1x80 stale
   - series: messaginginbox_condition_status{namespace="shop",name="orders",condition="PruningHealthy"}
     values: 1x140
   # The first of weekly runs was six days ago.
@@ -421,17 +421,13 @@ tests:
     values: 0x1439 86400x60
   - series: messaginginbox_prune_next_run_timestamp_seconds{namespace="shop",name="nightly"}
     values: 86400x1500
-  - series: messaginginbox_prune_last_complete{namespace="shop",name="orders"}
-    values: 0x1500
-  # The oldest record belongs to a transport that was removed from the spec.
-  - series: messaginginbox_table_oldest_record_timestamp_seconds{namespace="shop",name="removed"}
-    values: -630000x1500
-  - series: messaginginbox_prune_last_cutoff_timestamp_seconds{namespace="shop",name="removed"}
+  # The oldest record was read just before a nightly run ended, and again ten minutes later.
+  - series: messaginginbox_table_oldest_record_timestamp_seconds{namespace="shop",name="read-early"}
+    values: -691200x9 -604800x1490
+  - series: messaginginbox_prune_last_cutoff_timestamp_seconds{namespace="shop",name="read-early"}
     values: -604800x1500
-  - series: messaginginbox_prune_next_run_timestamp_seconds{namespace="shop",name="removed"}
-    values: 900x1500
-  - series: messaginginbox_prune_last_complete{namespace="shop",name="removed"}
-    values: 1x1500
+  - series: messaginginbox_prune_next_run_timestamp_seconds{namespace="shop",name="read-early"}
+    values: 86400x1500
   # The last run kept its records for 26 hours more; an hour later the keep of an earlier manifest ends.
   - series: messaginginbox_table_oldest_record_timestamp_seconds{namespace="shop",name="shortened"}
     values: -698400x1500
@@ -485,7 +481,7 @@ tests:
   - series: messaginginbox_undeclared_records_since_timestamp_seconds{namespace="shop",name="orders",pod="old"}
     values: 0x1200 stale
   - series: messaginginbox_undeclared_records_since_timestamp_seconds{namespace="shop",name="orders",pod="new"}
-    values: _x1220 0x300
+    values: _x1220 0x250 stale
   - series: messaginginbox_undeclared_records_since_timestamp_seconds{namespace="shop",name="corrected"}
     values: 0x1380 stale
   - series: messaginginbox_undeclared_records_since_timestamp_seconds{namespace="shop",name="recent"}
@@ -508,6 +504,7 @@ tests:
           For the transport's name, run:
           kubectl inbox status -n shop orders
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxtransportundeclared
+  - {alertname: InboxTransportUndeclared, eval_time: 24h41m, exp_alerts: []}
 
 - name: unreachable database
   interval: 1m
@@ -515,7 +512,7 @@ tests:
   - series: messaginginbox_condition_status{namespace="shop",name="up",condition="DatabaseReachable"}
     values: 1x70
   - series: messaginginbox_condition_status{namespace="shop",name="orders",condition="DatabaseReachable"}
-    values: 1x10 0x60
+    values: 1x10 0x19 1x10
   alert_rule_test:
   - alertname: InboxDatabaseUnreachable
     eval_time: 25m
@@ -531,6 +528,7 @@ tests:
           For the cause, run:
           kubectl inbox status -n shop orders
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxdatabaseunreachable
+  - {alertname: InboxDatabaseUnreachable, eval_time: 41m, exp_alerts: []}
 
 - name: leader stops and the standby cannot take over
   interval: 1m
@@ -538,7 +536,7 @@ tests:
   - series: leader_election_master_status{name="manager.messaginginbox.dev",pod="a"}
     values: 1x10 stale
   - series: leader_election_master_status{name="manager.messaginginbox.dev",pod="b"}
-    values: 0x60
+    values: 0x30 1x30
   - series: leader_election_master_status{name="another-operator",pod="c"}
     values: 1x60
   alert_rule_test:
@@ -555,6 +553,7 @@ tests:
           For 10 minutes, no pod of the operator has stayed up as the leader, so nothing is renewed, pruned or monitored.
           Check the Deployment messaging-inbox-manager and its Prometheus target.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxoperatordown
+  - {alertname: InboxOperatorDown, eval_time: 36m, exp_alerts: []}
 
 - name: manager in a crash loop
   interval: 1m
@@ -609,9 +608,9 @@ tests:
     values: 0x20
   - series: messaginginbox_schema_inspected{namespace="messaging-inbox-system",exported_namespace="billing",name="orders"}
     values: 0x20
-  - series: messaginginbox_warning{namespace="messaging-inbox-system",exported_namespace="billing",name="orders",reason="ForeignPurge",severity="warning",subject="transport async"}
+  - series: messaginginbox_warning{namespace="messaging-inbox-system",exported_namespace="billing",name="orders",reason="ForeignPurge",severity="warning"}
     values: 1x20
-  - series: messaginginbox_warning{namespace="messaging-inbox-system",exported_namespace="shop",name="orders",reason="ForeignPurge",severity="critical",subject="transport mail"}
+  - series: messaginginbox_warning{namespace="messaging-inbox-system",exported_namespace="shop",name="orders",reason="ForeignPurge",severity="critical"}
     values: 1x20
   alert_rule_test:
   - alertname: InboxUnprotected
@@ -632,7 +631,7 @@ tests:
       exp_annotations:
         summary: Messages of inbox shop/orders can be handled twice (ForeignPurge).
         description: >-
-          The inbox has the critical warning ForeignPurge for transport mail.
+          The inbox has the critical warning ForeignPurge.
           For what happened and what to do, run:
           kubectl inbox status -n shop orders
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrecordsatrisk
@@ -641,9 +640,9 @@ tests:
 - name: same name in two clusters
   interval: 1m
   input_series:
-  - series: messaginginbox_warning{cluster="staging",namespace="shop",name="orders",reason="ForeignPurge",severity="warning",subject="transport async"}
+  - series: messaginginbox_warning{cluster="staging",namespace="shop",name="orders",reason="ForeignPurge",severity="warning"}
     values: 1x120
-  - series: messaginginbox_warning{cluster="production",namespace="shop",name="orders",reason="ForeignPurge",severity="critical",subject="transport mail"}
+  - series: messaginginbox_warning{cluster="production",namespace="shop",name="orders",reason="ForeignPurge",severity="critical"}
     values: 1x120
   - series: messaginginbox_condition_status{cluster="production",namespace="shop",name="orders",condition="PruningHealthy"}
     values: 0x120
@@ -661,7 +660,7 @@ tests:
       exp_annotations:
         summary: Messages of inbox shop/orders can be handled twice (ForeignPurge).
         description: >-
-          The inbox has the critical warning ForeignPurge for transport mail.
+          The inbox has the critical warning ForeignPurge.
           For what happened and what to do, run:
           kubectl inbox status -n shop orders
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrecordsatrisk
@@ -683,13 +682,13 @@ tests:
   - series: leader_election_master_status{name="manager.messaginginbox.dev",pod="a"}
     values: 1x120
   - series: messaginginbox_renewal_deadline_timestamp_seconds{namespace="shop",name="orders"}
-    values: 176400x120
+    values: 176400x90 549000x29
   - series: messaginginbox_renewal_last_scan_timestamp_seconds{namespace="shop",name="orders"}
-    values: -36000x120
+    values: -36000x90 5400x29
   - series: messaginginbox_renewal_interval_seconds{namespace="shop",name="orders"}
     values: 8100x120
   - series: messaginginbox_renewal_deadline_timestamp_seconds{namespace="shop",name="never-scanned"}
-    values: 176400x120
+    values: 176400x90 549000x29
   - series: messaginginbox_renewal_deadline_timestamp_seconds{namespace="shop",name="on-hold"}
     values: 8100x120
   - series: messaginginbox_renewal_last_scan_timestamp_seconds{namespace="shop",name="on-hold"}
@@ -733,6 +732,7 @@ tests:
           For the cause, read the condition RecordsRenewed in the output of:
           kubectl inbox status -n shop never-scanned -o wide
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrenewaldue
+  - {alertname: InboxRenewalDue, eval_time: 101m, exp_alerts: []}
 
 # Scans stop at time 0. The deadline of orders is in 151 hours, and that of year in 364 days.
 - name: 72 hours without a scan page once, whatever is declared
@@ -814,6 +814,7 @@ tests:
           handle a message twice.
           Check the Deployment messaging-inbox-manager and its Prometheus target.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxoperatorgone
+  - {alertname: InboxOperatorGone, eval_time: 8d20m, exp_alerts: []}
   promql_expr_test:
   - expr: count by (alertname, name) (ALERTS{severity="critical",alertstate="firing"})
     eval_time: 8d
@@ -876,7 +877,7 @@ tests:
   interval: 1m
   input_series:
   - series: messaginginbox_condition_status{namespace="shop",name="orders",condition="RecordsRenewed"}
-    values: 0x90
+    values: 0x90 1x10
   - series: messaginginbox_condition_status{namespace="shop",name="temporary",condition="RecordsRenewed"}
     values: 0x62 1x30
   alert_rule_test:
@@ -893,6 +894,7 @@ tests:
           For the cause and the deadline, run:
           kubectl inbox status -n shop orders
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrenewalfails
+  - {alertname: InboxRenewalFails, eval_time: 101m, exp_alerts: []}
 
 - name: stock setup with Symfony's garbage collection, the initial hold and a 40-day-old failed message
   interval: 1m

@@ -73,6 +73,21 @@ func (d dashboard) queries(namespaceLabel string) map[string][]string {
 	return found
 }
 
+// The other tests iterate over queries, so they would overlook a panel without one.
+func TestDashboard_EveryPanelHasQuery(t *testing.T) {
+	var check func([]panel)
+	check = func(panels []panel) {
+		for _, p := range panels {
+			showsData := p.Type != "row" && p.Type != "text"
+			if showsData && len(p.Targets) == 0 {
+				t.Errorf("%s has no query", p.Title)
+			}
+			check(p.Panels)
+		}
+	}
+	check(inboxDashboard(t).Panels)
+}
+
 func TestDashboard_UsesKnownMetrics(t *testing.T) {
 	board := inboxDashboard(t)
 	queries := board.queries("namespace")

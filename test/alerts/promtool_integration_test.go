@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/prometheus/common/model"
 	"github.com/prometheus/prometheus/promql/parser"
 	"sigs.k8s.io/yaml"
 )
@@ -111,30 +112,34 @@ func TestMetrics_PassPromtool(t *testing.T) {
 	promtool(t, "", string(scrape), "check", "metrics")
 }
 
-func TestAlerts_HaveFiringAndNonFiringTests(t *testing.T) {
+func TestAlerts_HaveTestThatFiresAndEndsThem(t *testing.T) {
 	var file struct {
 		Tests []struct {
 			Alerts []struct {
-				Name     string `json:"alertname"`
-				Expected []any  `json:"exp_alerts"`
+				Name     string         `json:"alertname"`
+				Time     model.Duration `json:"eval_time"`
+				Expected []any          `json:"exp_alerts"`
 			} `json:"alert_rule_test"`
 		} `json:"tests"`
 	}
 	read(t, testsFile, &file)
-	fires, silent := map[string]bool{}, map[string]bool{}
+	ends := map[string]bool{}
 	for _, test := range file.Tests {
+		firedAt := map[string]model.Duration{}
 		for _, alert := range test.Alerts {
-			if len(alert.Expected) > 0 {
-				fires[alert.Name] = true
-			} else {
-				silent[alert.Name] = true
+			at, fired := firedAt[alert.Name]
+			switch {
+			case len(alert.Expected) > 0:
+				firedAt[alert.Name] = alert.Time
+			case fired && alert.Time > at:
+				ends[alert.Name] = true
 			}
 		}
 	}
 	for _, group := range alerts(t).Groups {
 		for _, rule := range group.Rules {
-			if !fires[rule.Alert] || !silent[rule.Alert] {
-				t.Errorf("%s: has a firing test: %t, has a non-firing test: %t", rule.Alert, fires[rule.Alert], silent[rule.Alert])
+			if !ends[rule.Alert] {
+				t.Errorf("%s has no test in which it fires and then ends", rule.Alert)
 			}
 		}
 	}

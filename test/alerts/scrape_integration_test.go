@@ -38,7 +38,7 @@ func exposition(t *testing.T) (samples []sample) {
 		}
 		if entry == textparse.EntrySeries {
 			var read sample
-			_, _, read.value = reader.LastRow()
+			_, _, read.value = reader.Series()
 			reader.Labels(&read.labels)
 			samples = append(samples, read)
 		}

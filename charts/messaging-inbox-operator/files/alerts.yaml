@@ -49,8 +49,6 @@ spec:
           For the cause, run:
           kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }}
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxunprotected
-    # The next two alerts look up the subject instead of keeping its label, so that they do not
-    # restart whenever another row becomes the oldest.
     - alert: InboxRecordsAtRisk
       # InboxRenewalDue covers RenewalOverdue.
       expr: |-
@@ -66,10 +64,7 @@ spec:
           Messages of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} can be handled twice
           ({{ $labels.reason }}).
         description: >-
-          The inbox has the critical warning {{ $labels.reason }}{{ with printf
-          `messaginginbox_warning{cluster=%q,namespace=%q,exported_namespace=%q,name=%q,reason=%q,subject!=""}`
-          $labels.cluster $labels.namespace $labels.exported_namespace $labels.name $labels.reason | query
-          }} for {{ . | first | label "subject" }}{{ end }}.
+          The inbox has the critical warning {{ $labels.reason }}.
           For what happened and what to do, run:
           kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }}
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrecordsatrisk
@@ -83,10 +78,7 @@ spec:
       annotations:
         summary: Inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} has a warning ({{ $labels.reason }}).
         description: >-
-          The inbox has the warning {{ $labels.reason }}{{ with printf
-          `messaginginbox_warning{cluster=%q,namespace=%q,exported_namespace=%q,name=%q,reason=%q,subject!=""}`
-          $labels.cluster $labels.namespace $labels.exported_namespace $labels.name $labels.reason | query
-          }} for {{ . | first | label "subject" }}{{ end }}.
+          The inbox has the warning {{ $labels.reason }}.
           For what happened and what to do, run:
           kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }}
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxwarning
@@ -139,7 +131,7 @@ spec:
     - alert: InboxPruningBehind
       # The first clause uses the last run's cutoff, so that a hold or a shortened retention does not fire it.
       # With the default period, it fires before Symfony's garbage collection takes over after six hours.
-      # A complete run leaves only records of transports that the resource does not prune.
+      # The oldest record can be read just before a run ends. The next reconcile corrects that within the hour.
       # The second clause reports a lasting hold, and excludes the causes that have their own alert.
       # One run that reports it may only have started its marks. So a run must still report it a day later,
       # or it must begin three times within eight days, over more than three days, while old records remain.
@@ -148,7 +140,6 @@ spec:
           (
             messaginginbox_prune_last_cutoff_timestamp_seconds - messaginginbox_table_oldest_record_timestamp_seconds > 10800
             and messaginginbox_prune_next_run_timestamp_seconds
-            unless messaginginbox_prune_last_complete == 1
           ) or (
             (
               messaginginbox_prune_last_end_timestamp_seconds - messaginginbox_prune_behind_since_timestamp_seconds >= 86400
