@@ -62,7 +62,7 @@ func confirmPurge(earlier *v1alpha1.ForeignPurge, deleted *v1alpha1.Record, now 
 
 // purgeEnded reports whether a purge no longer applies. oldest is the transport's oldest record, or nil.
 func purgeEnded(in *inputs, purge *v1alpha1.ForeignPurge, oldest *v1alpha1.Record) bool {
-	declaredNow := purge.Age.Duration >= in.ages.lifetime
+	declaredNow := purge.Age.Duration+clockSlack >= in.ages.lifetime
 	unconfirmed := in.earliest.Sub(purge.SeenAt.Time) > forgetPurgeAfter
 	outlived := oldest != nil && in.clock.Sub(oldest.HandledAt.Time) >= recoveryAge(in, purge)
 	return declaredNow || unconfirmed || outlived
