@@ -103,7 +103,7 @@ func TestPrinterColumns_ShowEveryFault(t *testing.T) {
 			map[string]string{"READY": "True", "RENEWAL": v1alpha1.ReasonRenewalIncomplete, "LAST-SCAN": "179m"},
 		},
 		"warning": {
-			func(w *world) { w.sample(true).sample(false) },
+			func(w *world) { w.loseRecords() },
 			map[string]string{"READY": "True", "WARNING": v1alpha1.ReasonRecordsLost},
 		},
 		"undeclared transport": {
@@ -111,7 +111,7 @@ func TestPrinterColumns_ShowEveryFault(t *testing.T) {
 			map[string]string{"READY": "True", "REASON": v1alpha1.ReasonSucceeded, "WARNING": v1alpha1.ReasonUncoveredRecords},
 		},
 		"warning and undeclared transport": {
-			func(w *world) { recordsOf("mail")(w.sample(true).sample(false)) },
+			func(w *world) { w.loseRecords().record("mail", 0).step() },
 			map[string]string{"WARNING": v1alpha1.ReasonRecordsLost},
 		},
 	} {

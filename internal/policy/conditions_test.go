@@ -12,6 +12,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
+	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -44,7 +45,7 @@ func constantsIn(t *testing.T, file, prefix string) map[string]string {
 }
 
 func TestConditions_MatchAPI(t *testing.T) {
-	listed := slices.Concat(summaryTypes, Checks())
+	listed := append(Checks(), v1alpha1.ConditionReady, v1alpha1.ConditionStalled, v1alpha1.ConditionReconciling)
 	slices.Sort(listed)
 	must.EqualList(t, listed, slices.Sorted(maps.Keys(constantsIn(t, apiFile, "condition"))))
 }
@@ -65,7 +66,7 @@ func TestReasons_IncludeFailureReasons(t *testing.T) {
 
 // Every gate must affect Ready. Otherwise, pruning could be blocked on a Ready resource.
 func TestGates_DetermineReady(t *testing.T) {
-	for _, gate := range deletionGates {
+	for _, gate := range []string{v1alpha1.ConditionDatabaseReachable, v1alpha1.ConditionSchemaReady, v1alpha1.ConditionRetentionSafe} {
 		if !slices.Contains(requiredTypes, gate) {
 			t.Errorf("%s is a gate and does not decide Ready", gate)
 		}
@@ -97,4 +98,11 @@ func TestCondition_TruncatesAtRuneBoundary(t *testing.T) {
 	if len(condition.Message) > maxMessage || !utf8.ValidString(condition.Message) || !strings.HasSuffix(condition.Message, "…") {
 		t.Errorf("the message has %d bytes and ends with %q", len(condition.Message), condition.Message[len(condition.Message)-8:])
 	}
+}
+
+// A note can quote an error from the database.
+func TestWithNotes_SanitizesMessage(t *testing.T) {
+	message := withNotes(isTrue("Type", "Reason", "Safe."), "", "a\x1bb", strings.Repeat("c", maxMessage)).Message
+	must.Contain(t, message, "Safe. a b c")
+	must.Equal(t, len(message), maxMessage)
 }

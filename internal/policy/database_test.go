@@ -77,7 +77,7 @@ func TestSchemaReady_ReportsFindingAndPlan(t *testing.T) {
 	must.Equal(t, schemaReady("migration: {policy: Verify}\n  ", check).Reason, v1alpha1.ReasonTableMissing, "a check under policy Verify")
 }
 
-func TestUpdateSchema_KeepsLastTableUntilAnotherIsInspected(t *testing.T) {
+func TestSchemaStatus_KeepsLastTableUntilAnotherIsInspected(t *testing.T) {
 	denied := func(w *world) {
 		w.facts.Database.Schema = SchemaFacts{Failure: &errclass.Failure{Reason: v1alpha1.ReasonPermissionDenied}}
 	}
@@ -91,7 +91,8 @@ func TestUpdateSchema_KeepsLastTableUntilAnotherIsInspected(t *testing.T) {
 		"failed inspection": {denied, "a", true},
 		"another table":     {func(w *world) { w.facts.Database.Schema.TableID = "b" }, "b", false},
 	} {
-		w := newWorld(t, ordinary).sample(true)
+		w := newWorld(t, ordinary).withRecords()
+		w.table = nil
 		w.facts.Records = RecordFacts{}
 		test.edit(w)
 		must.Equal(t, w.step().Status.Schema.TableID, test.tableID, name)

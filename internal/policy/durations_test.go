@@ -13,11 +13,10 @@ import (
 )
 
 // withoutPeriod returns a resource with the default period.
-func withoutPeriod(t *testing.T, windowHours int, applicationPeriod string) *Resource {
+func withoutPeriod(t *testing.T, windowHours int, applicationPeriod string) *world {
 	t.Helper()
-	r := reconciled(declared(t, fmt.Sprintf("retention: {applicationPeriod: %s, marginPercent: 0}\n  "+
-		"transports: [{name: orders, type: amqp, redelivery: {window: %dh}}]", applicationPeriod, windowHours)))
-	return r
+	return newWorld(t, fmt.Sprintf("retention: {applicationPeriod: %s, marginPercent: 0}\n  "+
+		"transports: [{name: orders, type: amqp, redelivery: {window: %dh}}]", applicationPeriod, windowHours)).step()
 }
 
 func TestPeriod_PrecedesSymfonyUnlessRecordsAreRequired(t *testing.T) {
@@ -35,9 +34,9 @@ func TestPeriod_PrecedesSymfonyUnlessRecordsAreRequired(t *testing.T) {
 		"window within the lead":  {717, "720h", 717},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := withoutPeriod(t, test.window, test.application)
-			must.Equal(t, conditionOf(&Decision{Resource: r}, v1alpha1.ConditionRetentionSafe).Reason, v1alpha1.ReasonSucceeded)
-			must.Equal(t, r.Status.Retention.PruneAfter.Duration, test.pruneAfter*hour)
+			w := withoutPeriod(t, test.window, test.application)
+			must.Equal(t, conditionOf(w.Decision, v1alpha1.ConditionRetentionSafe).Reason, v1alpha1.ReasonSucceeded)
+			must.Equal(t, w.Status.Retention.PruneAfter.Duration, test.pruneAfter*hour)
 		})
 	}
 }
@@ -46,7 +45,7 @@ func TestPeriod_PrecedesSymfonyUnlessRecordsAreRequired(t *testing.T) {
 const year, yearPruned = "retention: {applicationPeriod: 365d}", "retention: {applicationPeriod: 365d, period: 30d}"
 
 func TestRetentionSafe_SaysHowLongDefaultPeriodKeepsRecords(t *testing.T) {
-	const note = "Records are kept for 8754h (364d 18h). To make the table smaller, set spec.retention.period " +
+	const note = "Records are kept for 364d18h. To make the table smaller, set spec.retention.period " +
 		"once every failure queue is declared and inbox lint -f runs in every deployment."
 	w := newWorld(t, ordinary+year).step()
 	w.mustBe(v1alpha1.ConditionRetentionSafe, metav1.ConditionTrue, v1alpha1.ReasonSucceeded, note)
@@ -64,7 +63,7 @@ func TestRetentionSafe_SaysHowLongDefaultPeriodKeepsRecords(t *testing.T) {
 }
 
 func TestRetentionSafe_SaysThatSymfonyDeletesBeforeLongerPeriod(t *testing.T) {
-	const note = "Symfony deletes records after 168h (7d) on at least one transport. To keep them for the period of 720h (30d), " +
+	const note = "Symfony deletes records after 7d on at least one transport. To keep them for the period of 30d, " +
 		"raise its inbox.retention to 2592000 seconds or more, then spec.retention.applicationPeriod."
 	for _, standalone := range []bool{false, true} {
 		for application, isShorter := range map[string]bool{"7d": true, "30d": false, "365d": false, "Never": false} {
@@ -94,16 +93,16 @@ func TestEvaluate_AddsAndRemovesPeriodWithoutWarningOrHold(t *testing.T) {
 	transports := withFailureQueue("type: doctrine, redelivery: {maxAge: 300d}")
 
 	w := newWorld(t, transports+year)
-	rule := w.sample(true).Renewal.Rule
+	rule := w.withRecords().Renewal.Rule
 
 	w.advance(2 * time.Hour).change(transports + yearPruned)
-	must.EqualList(t, w.sample(true).warnings(), nil)
-	must.Equal(t, w.PruneAfter(), 720*time.Hour)
+	must.EqualList(t, w.withRecords().warnings(), nil)
+	must.Equal(t, w.PruneAfter, 720*time.Hour)
 	must.Equal(t, w.Renewal.Rule, rule, "another rule would restart the marks")
 
 	w.advance(2 * time.Hour).change(transports + year)
-	must.EqualList(t, w.sample(true).warnings(), nil)
-	must.Equal(t, w.PruneAfter(), 8754*time.Hour)
+	must.EqualList(t, w.withRecords().warnings(), nil)
+	must.Equal(t, w.PruneAfter, 8754*time.Hour)
 }
 
 func TestDefaultSchedule_ToleratesOutageOverWeekend(t *testing.T) {
@@ -112,7 +111,7 @@ func TestDefaultSchedule_ToleratesOutageOverWeekend(t *testing.T) {
 		spec := declared(t, strings.Replace(withFailureQueue("type: doctrine"), "doctrine", workQueue, 1))
 		must.Equal(t, string(spec.Pruning.Schedule), DefaultSchedule)
 		// The outage begins just before a run, and the first run after it takes until the next tick.
-		tolerated := planRenewal(spec, 0, nil).Rule.MaxPause - 2*time.Hour
+		tolerated := planRenewal(spec, true, nil).Rule.MaxPause - 2*time.Hour
 		must.Equal(t, tolerated >= weekend, true, workQueue, tolerated)
 	}
 }

@@ -2,14 +2,14 @@ package policy
 
 import (
 	"encoding/json"
-	"reflect"
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -26,6 +26,8 @@ type world struct {
 	inbox     *v1alpha1.MessagingInbox
 	facts     Facts
 	now       time.Time
+	// table is nil until a test adds a record. From then on, each step samples it.
+	table table
 }
 
 // newWorld returns a resource that was created an hour ago, and whose table is healthy.
@@ -42,10 +44,15 @@ func newWorld(t testing.TB, spec string) *world {
 
 // step evaluates the resource, and stores its status.
 func (w *world) step() *world {
+	if w.table != nil {
+		w.sample()
+	}
 	w.Decision = Evaluate(w.inbox, &w.facts, w.now)
-	w.inbox, w.facts.Records.History = w.DeepCopy(), w.History
+	w.inbox = w.DeepCopy()
 	if cluster := w.facts.Cluster; cluster != nil {
-		cluster.Pruning.Ended, cluster.RequestedJob = nil, ""
+		cluster.Pruning.Ended = nil
+		cluster.Pruning.LastStart = time.Time{}
+		cluster.RequestedJob = ""
 	}
 	return w
 }
@@ -74,10 +81,9 @@ func (w *world) startRun() *ActiveRun {
 		w.t.Fatal("no run is due")
 	}
 	jobs := &w.facts.Cluster.Pruning
-	jobs.Sequence.Created++
-	jobs.Sequence.LastStart = w.now.Unix()
+	jobs.LastStart = w.now
 	jobs.Active = &ActiveRun{
-		Job: "prune", Created: w.now, RenewOnly: !w.MayDelete, Retention: w.PruneAfter(),
+		Job: "prune", Created: w.now, RenewOnly: !w.MayDelete, Retention: w.PruneAfter,
 		MaxDuration: w.Spec.Pruning.MaxDuration.Duration.Duration,
 	}
 	return jobs.Active
@@ -87,7 +93,8 @@ func (w *world) startRun() *ActiveRun {
 func (w *world) endRun(result v1alpha1.PruningRun) *world {
 	jobs := &w.facts.Cluster.Pruning
 	result.Job, result.CompletedAt.Time = jobs.Active.Job, w.now
-	jobs.Active, jobs.Ended, jobs.Sequence.Recorded = nil, []EndedRun{{Result: &result}}, jobs.Sequence.Created
+	jobs.Active = nil
+	jobs.Ended = []EndedRun{{Result: &result}}
 	return w.step()
 }
 
@@ -111,6 +118,25 @@ func (w *world) warnings() (reasons []string) {
 	return reasons
 }
 
+// mustWarn asserts the warnings, as in "RecordsLost critical, ForeignPurge", and parts of the first message.
+func (w *world) mustWarn(want string, says ...string) {
+	w.t.Helper()
+	var all []string
+	for _, warning := range w.Status.Warnings {
+		text := warning.Reason
+		if warning.Critical {
+			text += " critical"
+		}
+		all = append(all, text)
+	}
+	if got := strings.Join(all, ", "); got != want {
+		w.t.Fatalf("after %s, the warnings are %q, want %q: %v", w.now.Sub(start), got, want, w.Status.Warnings)
+	}
+	if len(says) > 0 {
+		must.Contain(w.t, w.Status.Warnings[0].Message, says...)
+	}
+}
+
 func (w *world) conditionTypes() (types []string) {
 	for _, c := range w.Status.Conditions {
 		types = append(types, c.Type)
@@ -118,23 +144,9 @@ func (w *world) conditionTypes() (types []string) {
 	return types
 }
 
-// sample adds a sample in which a canary that is an hour old is present or missing.
-func (w *world) sample(present bool) *world {
-	oldest := w.now.Add(-time.Hour)
-	w.facts.Records.Sample = &lossdetect.Sample{
-		Counters: lossdetect.Counters{Clock: w.now, Table: 1, Rows: 10, Live: 10},
-		Ages:     lossdetect.Ages{Known: true, Oldest: &oldest, Newest: &oldest},
-		Check: lossdetect.CanaryCheck{
-			Known: true, Checked: []lossdetect.Checked{{Handled: oldest, Present: present, Transport: "orders"}},
-		},
-	}
-	w.facts.Records.Transports = &TransportSample{All: true, LastRecords: map[string]time.Time{"orders": oldest}}
-	return w.step()
-}
-
 func TestEvaluate_ChangesNoArgumentAndRepeats(t *testing.T) {
 	w := newWorld(t, ordinary)
-	w.sample(true).sample(false)
+	w.loseRecords()
 	encode := func(values ...any) string { return string(must.Get(json.Marshal(values)).Or(t)) }
 	w.inbox.Annotations = map[string]string{v1alpha1.AcknowledgeAnnotation: w.Status.Warnings[0].ID}
 	w.facts.Cluster.Pruning.Ended = []EndedRun{{Result: &v1alpha1.PruningRun{Result: v1alpha1.RunDone, RowsDeleted: 3}}}
@@ -148,12 +160,6 @@ func TestEvaluate_ChangesNoArgumentAndRepeats(t *testing.T) {
 	must.Equal(t, second.Status.Schema.Table, "public.messenger_inbox")
 }
 
-func TestEvaluate_KeepsStatusWhileNothingChanges(t *testing.T) {
-	w := newWorld(t, "pruning: {schedule: '@yearly'}\n  transports: [{name: orders, type: amqp}]").sample(true)
-	before := w.inbox.Status
-	must.Equal(t, reflect.DeepEqual(w.advance(time.Minute).Status, before), true)
-}
-
 func TestEvaluate_RemovesConditionsThatNoLongerApply(t *testing.T) {
 	w := newWorld(t, everyMinute+"businessKeys: [{table: payments, columns: [id]}]")
 	w.facts.BusinessKeys = BusinessKeyFacts{Inspected: true, Findings: []KeyFinding{{Missing: "no index"}}}
@@ -162,41 +168,18 @@ func TestEvaluate_RemovesConditionsThatNoLongerApply(t *testing.T) {
 		[]string{"Ready", "RetentionSafe", "DatabaseReachable", "SchemaReady", "RecordsProtected", "PruningHealthy", "CoverageComplete"})
 }
 
-func TestEvaluate_KeepsRunsAndHistoryWhileClusterIsUnread(t *testing.T) {
-	w := newWorld(t, everyMinute).sample(true)
+func TestEvaluate_KeepsRunsWhileClusterIsUnread(t *testing.T) {
+	w := newWorld(t, everyMinute).withRecords()
 	w.startRun()
 	w.endRun(v1alpha1.PruningRun{Result: v1alpha1.RunFailed})
 	w.facts.Cluster = nil
-	w.sample(false).mustBe(v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonRunFailed)
-	must.Equal(t, w.State.PruneJobs.Created, 1)
-	must.EqualList(t, w.warnings(), nil) // An unknown run may have deleted the record.
-}
-
-func TestEvaluate_EndsLossOnlyIfQueuesAreEmpty(t *testing.T) {
-	w := newWorld(t, ordinary).sample(true).sample(false)
-	must.EqualList(t, w.warnings(), []string{v1alpha1.ReasonRecordsLost})
-	must.Equal(t, w.CheckQueue.Name, "failed")
-
-	w.facts.Records.QueuesEmpty = true
-	must.EqualList(t, w.sample(true).warnings(), nil)
-	must.Contain(t, w.Events[0].Message, "No message waits now")
-
-	broker := newWorld(t, everyMinute)
-	broker.facts.Records.QueuesEmpty = true
-	must.EqualList(t, broker.sample(true).sample(false).warnings(), []string{v1alpha1.ReasonRecordsLost})
-}
-
-func TestEvaluate_RecreatesDroppedTableOnlyAfterTheWindow(t *testing.T) {
-	w := newWorld(t, everyMinute).sample(true)
-	w.facts.Database.Schema, w.facts.Records.Sample = missingTable(), nil
-	w.step().mustBe(v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonRecordsLost, "not recreated until")
-	must.Equal(t, w.advance(w.Status.Warnings[0].Until.Sub(w.now)-time.Second).MayMigrate, false)
-	must.Equal(t, w.advance(time.Second).MayMigrate, true)
+	w.step().mustBe(v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonRunFailed)
+	must.Equal(t, w.Status.Pruning.LastStart.Time, start)
 }
 
 func missingTable() SchemaFacts {
 	return SchemaFacts{
-		WasMissing: true, Reason: v1alpha1.ReasonTableMissing, Violations: []string{"missing"}, Plan: &v1alpha1.PlanStatus{Digest: "sha256:1"},
+		Missing: true, Reason: v1alpha1.ReasonTableMissing, Violations: []string{"missing"}, Plan: &v1alpha1.PlanStatus{Digest: "sha256:1"},
 	}
 }
 
@@ -218,9 +201,69 @@ func TestEvaluate_DoesNotDenyScansWhileDatabaseIsUnreachable(t *testing.T) {
 	w.step().mustBe(v1alpha1.ConditionRecordsRenewed, metav1.ConditionUnknown, v1alpha1.ReasonBlocked, "DatabaseReachable is False")
 }
 
+func TestEvaluate_KeepsStatusOfQuietResource(t *testing.T) {
+	const yearly = "pruning: {schedule: '@yearly'}\n  retention: {applicationPeriod: Never, period: 30d}"
+	for name, prepare := range map[string]func(*world){
+		"healthy":              func(*world) {},
+		"after a run":          func(w *world) { w.scan(v1alpha1.ScanResult{}) },
+		"after a loss":         func(w *world) { w.loseRecords() },
+		"after a purge":        func(w *world) { w.deleteOlder("orders", day).step() },
+		"dropped table":        func(w *world) { w.drop() },
+		"undeclared transport": func(w *world) { w.record("mail", time.Hour).step() },
+		"unreachable":          func(w *world) { unreachable(w); w.step() },
+	} {
+		w := newWorld(t, ordinary+yearly).withRecords()
+		w.now = w.now.Add(123 * time.Millisecond)
+		prepare(w)
+		stored := must.Get(json.Marshal(w.Status)).Or(t)
+		w.inbox.Status = v1alpha1.MessagingInboxStatus{}
+		must.Succeed(t, json.Unmarshal(stored, &w.inbox.Status))
+
+		next := must.Get(json.Marshal(w.advance(5 * time.Hour).Status)).Or(t)
+		must.Equal(t, string(next), string(stored), name)
+	}
+}
+
+// etcd stores 1.5 MiB per object. Half is left for the spec and the metadata.
+func TestEvaluate_FitsStatusOfLargestResource(t *testing.T) {
+	const transports, longestName, longestID, limit = 320, 190, 256, 768 << 10
+	w := newWorld(t, everyMinute)
+	template := w.inbox.Spec.Transports[0]
+	w.inbox.Spec.Transports = nil
+	w.table = table{}
+	for i := range transports {
+		name := fmt.Sprintf("%03d%s", i, strings.Repeat("<", longestName-3)) // JSON needs six bytes for "<".
+		template.Name = v1alpha1.TransportName(name)
+		w.inbox.Spec.Transports = append(w.inbox.Spec.Transports, template)
+		w.table[name] = map[string]time.Time{
+			strings.Repeat("a", longestID): start.Add(-2 * day),
+			strings.Repeat("b", longestID): start.Add(-time.Hour),
+		}
+	}
+	w.step()
+	for name := range w.table {
+		w.deleteOlder(name, day)
+	}
+	w.step()
+
+	last := w.Status.Transports[transports-1]
+	must.Equal(t, len(last.Oldest.ID)+len(last.Recent.ID), 2*longestID, "the ids of the last transport")
+	must.Equal(t, last.ForeignPurge.Age.Duration, 2*day)
+	size := len(must.Get(json.Marshal(w.Status)).Or(t))
+	must.Equal(t, size < limit, true, size)
+}
+
+func TestEvaluate_RoundsRequiredRetentionOnlyInStatus(t *testing.T) {
+	w := newWorld(t, "transports: [{name: orders, type: custom, redelivery: {window: 91h}}]").step()
+	must.Equal(t, *w.Required, 100*time.Hour+6*time.Minute)
+	must.Equal(t, w.Status.Retention.Required.Duration, 101*time.Hour)
+	must.Equal(t, w.Status.Retention.ApplicationPeriod, "7d")
+	must.Equal(t, w.change("transports: [{name: orders, type: custom}]").Status.Retention.Required, nil, "unbounded")
+}
+
 func BenchmarkEvaluate(b *testing.B) {
 	w := newWorld(b, "transports: [{name: orders, type: amqp, failureTransport: failed}, "+
-		"{name: mails, type: redis, failureTransport: failed}, {name: failed, type: doctrine, inbox: false}]").sample(true)
+		"{name: mails, type: redis, failureTransport: failed}, {name: failed, type: doctrine, inbox: false}]").withRecords()
 	b.ReportAllocs()
 	for b.Loop() {
 		Evaluate(w.inbox, &w.facts, w.now)

@@ -52,3 +52,7 @@ func mustBeBrief(t *testing.T, condition metav1.Condition) {
 func conditionOf(d *Decision, conditionType string) metav1.Condition {
 	return *cmp.Or(meta.FindStatusCondition(d.Status.Conditions, conditionType), &metav1.Condition{Type: conditionType})
 }
+
+func hoursAgo(hours time.Duration) *metav1.Time {
+	return &metav1.Time{Time: start.Add(-hours * time.Hour)}
+}

@@ -1,280 +1,203 @@
 package policy
 
 import (
-	"strings"
 	"testing"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-var someLoss = lossdetect.Loss{
-	ID: "lost-20260504-120000", FoundAt: start, From: start.Add(-50 * time.Hour), To: start.Add(-2 * time.Hour),
-	Cause: lossdetect.CauseEmptied,
-}
-
-func TestRecordsLost_EndsWithTheWindow(t *testing.T) {
-	history := &lossdetect.History{Lost: &someLoss}
-	for name, test := range map[string]struct {
-		window, elapsed time.Duration
-		want            string
-	}{
-		"last second":      {100, 98*time.Hour - time.Second, "RecordsLost critical"},
-		"expired":          {100, 98 * time.Hour, ""},
-		"unbounded window": {0, 9999 * time.Hour, "RecordsLost critical"},
-	} {
-		r, facts := evaluated(t, test.window, 168), warningEvidence{History: history, Now: start.Add(test.elapsed)}
-		must.Equal(t, warningsOf(r, facts), test.want, name)
-		must.Equal(t, r.endPastEvents(facts).Lost == nil, test.want == "", name)
-	}
-	r := evaluated(t, 100, 168)
-	*r.State.Required += time.Millisecond
-	warning := r.warnings(warningEvidence{History: history, Now: start})[0]
-	must.Equal(t, warning.Until.Sub(start), 98*time.Hour+time.Second, "rounded up")
-	must.Equal(t, strings.HasPrefix(warning.Message,
-		"Table messenger_inbox lost records of messages that were handled from 2026-05-02T10:00:00Z to 2026-05-04T10:00:00Z"),
-		true, warning.Message)
-}
-
-// created_at restarts at each retry, so only an empty queue shows that no message predates the loss.
-func TestRecordsLost_LastsWhileFailedMessagesWait(t *testing.T) {
-	r, history := reconciled(declared(t, doctrineOnly)), &lossdetect.History{Lost: &someLoss}
-	for _, step := range []struct {
-		scanned, now time.Duration
-		queue, want  string
-	}{
-		{1, 1, "default", "RecordsLost critical"},
-		{1, 100, "default", ""}, // An affected message may have failed since that scan.
-		{100, 100, "failed", "RecordsLost"},
-		{900, 900, "failed", "RecordsLost"},
-		{901, 901, "default", ""},
-		{902, 902, "failed", ""},
-	} {
-		facts := warningEvidence{
-			History: history, Scan: scanned(r, start.Add(step.scanned*time.Hour), step.queue), Now: start.Add(step.now * time.Hour),
-		}
-		must.Equal(t, warningsOf(r, facts), step.want, step)
-		history = r.endPastEvents(facts)
-	}
-}
-
-func TestAcknowledge_EndsOnlyTheNamedLoss(t *testing.T) {
-	r, history := evaluated(t, 100, 168), &lossdetect.History{Lost: &someLoss}
-	must.Equal(t, acknowledge(r, someLoss.ID, history), history, "not shown yet")
-	warningsOf(r, warningEvidence{History: history, Now: start})
-	must.Equal(t, acknowledge(r, "lost-20260503-120000", history), history, "other id")
-	later := &lossdetect.History{Lost: &lossdetect.Loss{ID: "lost-20260504-120001"}}
-	must.Equal(t, acknowledge(r, someLoss.ID, later), later, "a later loss")
-	must.Equal(t, acknowledge(r, someLoss.ID, history).Lost, nil)
-}
-
-func TestSoleQueueTable_OnlyIfNoMessageCanBeElsewhere(t *testing.T) {
-	must.Equal(t, reconciled(declared(t, doctrineOnly)).soleQueueTable().Name, "failed")
-	for name, change := range map[string]func(*Resource){
-		"broker":       func(r *Resource) { r.Spec.Transports[0].Type = v1alpha1.TransportAMQP },
-		"second table": func(r *Resource) { r.Spec.Transports[0].Queue = &v1alpha1.QueueSpec{Table: "other"} },
-		"table in another database": func(r *Resource) {
-			for i := range r.Spec.Transports {
-				r.Spec.Transports[i].Queue = &v1alpha1.QueueSpec{SecretRef: &v1alpha1.SecretKeyReference{Name: "queues"}}
-			}
-		},
-		"replay": func(r *Resource) {
-			r.Spec.Transports[0].Redelivery = &v1alpha1.TransportRedelivery{ReplayWindow: r.Spec.Redelivery.MaxDowntime}
-		},
-		"unbounded window": func(r *Resource) { r.State.Required = nil },
-		"undeclared transport": func(r *Resource) {
-			r.Status.Table = &v1alpha1.TableStatus{UncoveredTransports: []v1alpha1.UncoveredTransport{{}}}
-		},
-	} {
-		r := reconciled(declared(t, doctrineOnly))
-		change(r)
-		must.Equal(t, r.soleQueueTable(), nil, name)
-	}
-}
-
-// Nobody knows whether records were written during the pause, so only recent ones stand for them.
-func TestRecordsLost_AfterPauseDoesNotFollowDefaultPeriod(t *testing.T) {
-	const day = 24 * time.Hour
-	for name, test := range map[string]struct {
-		before, after string
-		pause         time.Duration
-		lost          bool
-	}{
-		"weekend":           {year, year, 3 * day, true},
-		"over a week":       {year, year, 10 * day, false},
-		"within the period": {yearPruned, yearPruned, 10 * day, true},
-		"period is added":   {year, yearPruned, 10 * day, false},
-		"period is removed": {yearPruned, year, 10 * day, false},
+func TestRecordsLost_ReportsEachKindOfLoss(t *testing.T) {
+	for name, lose := range map[string]func(*world){
+		"TRUNCATE or DELETE of everything": func(w *world) { w.truncate() },
+		"TRUNCATE before new records":      func(w *world) { w.truncate().record("orders", 0) },
+		"DROP":                             func(w *world) { w.drop() },
+		"DROP and CREATE":                  func(w *world) { w.truncate().restore() },
+		"restore that lacks half an hour":  func(w *world) { w.deleteNewer("orders", 30*time.Minute).restore() },
+		"TRUNCATE during a run":            func(w *world) { w.truncate().startRun() },
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, everyMinute+test.before).sample(true)
-			lastSample := *w.facts.Records.Sample
-			w.now = w.now.Add(test.pause)
-			if test.before == test.after {
-				must.Equal(t, w.hadRecords(w.History, w.now), test.lost, "a DROP is a loss")
-			}
-
-			w.facts.Records.Sample = &lossdetect.Sample{
-				Counters: lossdetect.Counters{Clock: w.now, Table: 1, Files: 2},
-				Ages:     lossdetect.Ages{Known: true},
-				Check: lossdetect.CanaryCheck{
-					Known: true, Checked: []lossdetect.Checked{{Handled: *lastSample.Oldest, Transport: "orders"}},
-				},
-			}
-			must.Equal(t, w.change(everyMinute+test.after).History.Lost != nil, test.lost, "a TRUNCATE is a loss")
+			w := newWorld(t, window100h).record("orders", 2*day, time.Hour, 15*time.Minute).step()
+			lose(w)
+			w.step().mustWarn("RecordsLost critical",
+				"Table public.messenger_inbox lost records of messages that were handled before 2026-05-04T12:00:00Z.",
+				"twice until 2026-05-08T16:00:00Z", "After a loss or a restore, only the verdict handled")
+			must.Equal(t, w.Status.Warnings[0].ID, "lost-20260504-120000")
 		})
 	}
 }
 
-func TestProtectedAge_OfUnboundedWindowDoesNotFollowDefaultPeriod(t *testing.T) {
-	spec := declared(t, withFailureQueue("type: amqp")+year)
-	must.Equal(t, reconciled(spec).ProtectedAge(), 168*time.Hour)
-}
-
-func TestHadRecords_CountsOnlyRequiredRecords(t *testing.T) {
+// After a pause, the recent record stands for newer ones that no sample has seen.
+func TestRecordsLost_CountsRecordWithinWeekOrRequiredRetention(t *testing.T) {
+	const longWindow = "transports: [{name: orders, type: custom, redelivery: {window: 20d}}]\n  "
 	for name, test := range map[string]struct {
-		newest, sampled *metav1.Time
-		rows            int64
-		had             bool
+		spec  string
+		pause time.Duration
+		want  string
 	}{
-		"protected record":         {hoursAgo(99), hoursAgo(1), 50, true},
-		"only old records":         {hoursAgo(101), hoursAgo(1), 50, false},
-		"after a pause":            {hoursAgo(150), hoursAgo(149), 50, true},
-		"expired in the pause":     {hoursAgo(168), hoursAgo(167), 50, false},
-		"unknown ages":             {nil, hoursAgo(1), 50, true},
-		"unknown ages, old sample": {nil, hoursAgo(101), 50, false},
-		"only lease rows":          {nil, hoursAgo(1), 3, false},
+		"weekend":                       {everyMinute + year, 3 * day, "RecordsLost critical"},
+		"over a week":                   {everyMinute + year, week, ""},
+		"over a week, within a period":  {everyMinute + yearPruned, 10 * day, ""},
+		"expired":                       {everyMinute + "retention: {period: 3d}", 3 * day, ""},
+		"within the required retention": {longWindow + year, 21 * day, "RecordsLost critical"},
+		"beyond the required retention": {longWindow + year, 23 * day, ""},
+		"unbounded, within a week":      {unbounded + "\n  " + year, 6 * day, "RecordsLost critical"},
+		"unbounded, over a week":        {unbounded + "\n  " + year, week, ""},
 	} {
-		r := evaluated(t, 100, 168)
-		r.State.NewestRecord = test.newest
-		last := lossdetect.Counters{Clock: test.sampled.Time, Live: test.rows}
-		must.Equal(t, r.hadRecords(&lossdetect.History{Last: last}, start), test.had, name)
+		t.Run(name, func(t *testing.T) {
+			newWorld(t, test.spec).withRecords().pause(test.pause).truncate().step().mustWarn(test.want)
+			newWorld(t, test.spec).withRecords().pause(test.pause).drop().mustWarn(test.want)
+		})
 	}
 }
 
-func TestRefuseNewTable_UntilTheLossEnds(t *testing.T) {
-	r, dropped := evaluated(t, 100, 168), (&lossdetect.History{}).AfterDrop(start, 100*time.Hour)
-	must.Contain(t, r.refuseNewTable(warningEvidence{History: dropped, Now: start}), "until 2026-05-08T16:00:00Z",
-		"lost-20260504-120000")
-	must.Equal(t, r.refuseNewTable(warningEvidence{History: dropped, Now: start.Add(100 * time.Hour)}), "")
-	must.Contain(t, evaluated(t, 0, 168).refuseNewTable(warningEvidence{History: dropped, Now: start.Add(9999 * time.Hour)}), "not recreated")
+func TestRecordsLost_EndsWithTheWindow(t *testing.T) {
+	w := newWorld(t, window100h).loseRecords()
+	w.advance(100*time.Hour - time.Second).mustWarn("RecordsLost critical")
+	w.advance(time.Second).mustWarn("")
+	must.Equal(t, w.Status.Loss, nil)
+
+	newWorld(t, unbounded).loseRecords().advance(999*day).mustWarn("RecordsLost critical", "handled twice. ")
 }
 
-func TestProtectedAge_IsShorterOfRequiredAndEffective(t *testing.T) {
-	r := evaluated(t, 100, 168)
-	must.Equal(t, r.ProtectedAge(), 100*time.Hour)
-	must.Equal(t, evaluated(t, 100, 48).ProtectedAge(), 48*time.Hour)
-	must.Equal(t, evaluated(t, 0, 168).ProtectedAge(), 168*time.Hour)
-	r.Spec.Retention.ApplicationPeriod = "60h"
-	must.Equal(t, r.ProtectedAge(), 60*time.Hour)
-	r.Spec.Transports[0].Inbox = new(false)
-	must.Equal(t, r.ProtectedAge(), 0)
+func TestRecordsLost_RoundsEndUp(t *testing.T) {
+	w := newWorld(t, "transports: [{name: orders, type: custom, redelivery: {window: 10h1s}}]").loseRecords()
+	must.Equal(t, w.Status.Warnings[0].Until.Sub(start), 11*time.Hour+2*time.Second)
 }
 
-func TestForeignPurge_IsCriticalOnlyForRequiredRecords(t *testing.T) {
-	const age = 168*time.Hour + 307*time.Second
-	facts := warningEvidence{History: &lossdetect.History{EarlyPurge: &lossdetect.EarlyPurge{Age: age, Transport: "orders"}}, Now: start}
-	must.Equal(t, warningsOf(evaluated(t, 100, 168), facts), "")
-	must.Equal(t, warningsOf(evaluated(t, 200, 336), facts), "ForeignPurge critical")
-	r := evaluated(t, 100, 336)
-	must.Equal(t, warningsOf(r, facts), "ForeignPurge")
-	must.Contain(t, r.Status.Warnings[0].Message, `transport "orders"`, "after 168h5m or less", "336h", "spec.retention.applicationPeriod")
-
-	spec := declared(t, "retention: {period: 720h, applicationPeriod: Never}\n  "+doctrineOnly)
-	rule := planRenewal(spec, 0, facts.History).Rule
-	must.Equal(t, rule.MaxPause, age-rule.Required, "the deadline follows the observed age")
+func TestRecordsLost_EndsOnlyIfBothClocksAgree(t *testing.T) {
+	w := newWorld(t, window100h).loseRecords()
+	w.facts.Database.ClockAhead = 2 * time.Hour
+	w.advance(99 * time.Hour).mustWarn("RecordsLost critical")
+	w.facts.Database.ClockAhead = -2 * time.Hour
+	w.advance(2 * time.Hour).mustWarn("RecordsLost critical")
+	unreachable(w)
+	must.Equal(t, w.step().Status.Loss != nil, true, "without the database's clock")
 }
 
-// agesOf returns the ages of a table whose oldest record belongs to "orders".
-func agesOf(oldest time.Time) lossdetect.Ages {
-	record := lossdetect.Canary{Key: lossdetect.Key{Transport: "orders", ID: "1"}, Handled: oldest}
-	return lossdetect.Ages{Known: true, Oldest: &oldest, OldestRecords: []lossdetect.Canary{record}}
+// created_at restarts at each retry, so only an empty queue shows that no message predates the loss.
+func TestRecordsLost_LastsWhileFailedMessagesWait(t *testing.T) {
+	w := newWorld(t, doctrineOnly).record("a", time.Hour).step().truncate().step()
+	w.scan(messagesIn("default")).mustWarn("RecordsLost critical")
+	w.advance(100 * time.Hour).mustWarn("") // An affected message may have failed since that scan.
+	w.scan(messagesIn("failed")).mustWarn("RecordsLost", "may wait in a failure queue", "only the verdict handled")
+	w.advance(100 * time.Hour).scan(messagesIn("failed")).mustWarn("RecordsLost")
+	w.advance(time.Hour).scan(messagesIn("default")).mustWarn("")
+	w.advance(time.Hour).scan(messagesIn("failed")).mustWarn("")
 }
 
-// collect adds a sample in which the records of "orders" that have reached the given age are gone. Symfony
-// collects garbage per transport, so the table's oldest record, of a quiet transport, remains.
-func (w *world) collect(age time.Duration) *world {
-	sample := &lossdetect.Sample{
-		Counters: lossdetect.Counters{Clock: w.now, Table: 1},
-		Ages:     lossdetect.Ages{Known: true, Oldest: &hoursAgo(100).Time},
-		Check:    lossdetect.CanaryCheck{Known: true},
+func TestAcknowledge_EndsOnlyTheNamedLoss(t *testing.T) {
+	w := newWorld(t, window100h).loseRecords()
+	w.annotate(v1alpha1.AcknowledgeAnnotation, "lost-20260503-120000").mustWarn("RecordsLost critical")
+	w.annotate(v1alpha1.AcknowledgeAnnotation, "lost-20260504-120000").mustWarn("")
+	w.advance(time.Second).loseRecords().mustWarn("RecordsLost critical")
+}
+
+func TestRecordsLost_IsOnlyAnEventAfterResetWithTheQueues(t *testing.T) {
+	w := newWorld(t, doctrineOnly+"\n  "+year).findTables("public.messenger_messages")
+	w.facts.Records.QueuesEmpty = true
+	for range 3 {
+		must.EqualList(t, w.pause(day).record("a", 20*time.Hour, time.Hour).step().Events, nil)
+		w.truncate().step().mustWarn("")
+		must.Equal(t, w.Events[0].Warning, true, "the event is a Warning")
+		must.Contain(t, w.Events[0].Message, "No message waits now", "may have been handled twice")
 	}
-	for _, canary := range []time.Duration{40 * time.Hour, 25 * time.Hour, time.Hour} {
-		sample.Check.Checked = append(sample.Check.Checked,
-			lossdetect.Checked{Handled: w.now.Add(-canary), Present: canary < age, Transport: "orders"})
-	}
-	w.facts.Records.Sample = sample
-	return w.step()
+	w.record("a", time.Hour).step().drop().mustWarn("")
+	must.Equal(t, w.MayMigrate, true, "after a DROP")
 }
 
-func TestEvaluate_ReportsShortGarbageCollectionWhileQueuesAreEmpty(t *testing.T) {
-	const never = 1000 * time.Hour
-	for _, duringRun := range []bool{false, true} {
-		w := newWorld(t, ordinary).collect(never)
-		if w.facts.Records.QueuesEmpty = true; duringRun {
-			w.startRun()
-		}
-		for range 3 {
-			w.now = w.now.Add(time.Hour)
-			w.collect(24*time.Hour).mustBe(v1alpha1.ConditionRecordsProtected, metav1.ConditionFalse, v1alpha1.ReasonForeignPurge, "after 25h or less")
-			w.mustBe(v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
-			must.Equal(t, len(w.Status.Warnings) == 1 && w.Status.Warnings[0].Critical, true, "critical", duringRun)
-			must.Equal(t, w.Events[0].Warning, true, "the event is a Warning")
-			must.Contain(t, w.Events[0].Message, "No message waits now", "may have been handled twice")
-		}
-		must.EqualList(t, w.collect(never).warnings(), nil)
-	}
-}
-
-func TestForeignPurge_NamesAgeThatEndsWarning(t *testing.T) {
-	for age, want := range map[time.Duration]string{24 * time.Hour: "30h", 160 * time.Hour: "168h"} {
-		warning := evaluated(t, 100, 168).foreignPurge(&lossdetect.History{EarlyPurge: &lossdetect.EarlyPurge{Age: age}})
-		must.Contain(t, warning.Message, "should last 168h", "ends once records reach an age of "+want+".")
-	}
-}
-
-func TestForeignPurge_ReportsShorterPeriodOfAnotherManifest(t *testing.T) {
-	for age, critical := range map[time.Duration]bool{100 * time.Hour: false, 10 * time.Hour: true} {
-		w := newWorld(t, everyMinute)
-		for _, oldest := range []time.Duration{age, time.Hour} {
-			w.facts.Records.Sample = &lossdetect.Sample{
-				Counters: lossdetect.Counters{Clock: w.now, Table: 1},
-				Ages:     agesOf(w.now.Add(-oldest)),
-				Check:    lossdetect.CanaryCheck{Known: true, OldestGone: []string{"orders"}},
+func TestRecordsLost_EndsWithEmptyQueuesOnlyIfNoMessageCanBeElsewhere(t *testing.T) {
+	for name, test := range map[string]struct {
+		edit func(*world)
+		ends bool
+	}{
+		"one table":        {func(*world) {}, true},
+		"broker":           {func(w *world) { w.inbox.Spec.Transports[0].Type = v1alpha1.TransportAMQP }, false},
+		"second table":     {func(w *world) { w.inbox.Spec.Transports[0].Queue = &v1alpha1.QueueSpec{Table: "other"} }, false},
+		"undeclared table": {func(w *world) { w.findTables("public.messenger_messages", "public.other") }, false},
+		"unread catalog":   {func(w *world) { w.facts.Database.Schema.QueueTables = nil }, false},
+		"table in another database": {func(w *world) {
+			for i := range w.inbox.Spec.Transports {
+				w.inbox.Spec.Transports[i].Queue = &v1alpha1.QueueSpec{SecretRef: &v1alpha1.SecretKeyReference{Name: "queues"}}
 			}
-			w.step()
-		}
-		must.EqualList(t, w.warnings(), []string{v1alpha1.ReasonForeignPurge})
-		must.Equal(t, w.Status.Warnings[0].Critical, critical, age)
+		}, false},
+		"replay": {func(w *world) {
+			w.inbox.Spec.Transports[0].Redelivery = &v1alpha1.TransportRedelivery{ReplayWindow: w.Spec.Redelivery.MaxDowntime}
+		}, false},
+		"unbounded window": {func(w *world) {
+			w.inbox.Spec.Transports[0].Redelivery = &v1alpha1.TransportRedelivery{RetryStrategy: &v1alpha1.RetryStrategy{Service: "app.retry"}}
+		}, false},
+		"undeclared transport": {func(w *world) { w.record("mail", 0).step() }, false},
+	} {
+		w := newWorld(t, ordinary).findTables("public.messenger_messages")
+		must.Equal(t, QueueToCheck(w.inbox, &w.facts, w.now), nil, "without a loss")
+		test.edit(w.loseRecords())
+		must.Equal(t, QueueToCheck(w.inbox, &w.facts, w.now) != nil, test.ends, name)
+		w.facts.Records.QueuesEmpty = true
+		must.Equal(t, w.step().Status.Loss == nil, test.ends, name)
 	}
 }
 
-func TestRecordsLost_TrustsOnlyVerdictHandled(t *testing.T) {
-	const advice = "After a loss or a restore, only the verdict handled"
-	w := newWorld(t, ordinary).sample(true).sample(false)
-	w.mustBe(v1alpha1.ConditionRecordsProtected, metav1.ConditionFalse, v1alpha1.ReasonRecordsLost, "twice until", advice)
+func TestDroppedTable_IsRecreatedOnlyAfterTheWindow(t *testing.T) {
+	w := newWorld(t, window100h).withRecords().drop()
+	w.mustBe(v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonRecordsLost,
+		"not recreated until 2026-05-08T16:00:00Z", "lost-20260504-120000")
+	must.Equal(t, w.advance(100*time.Hour-time.Second).MayMigrate, false)
+	must.Equal(t, MayMigrate(w.inbox, &w.facts, w.now), false)
+	must.Equal(t, w.advance(time.Second).MayMigrate, true)
+	w.step().mustWarn("")
+	w.truncate().restore().mustWarn("")
 
-	w.facts.Records.Sample = nil
-	w.advance(100*time.Hour).mustBe(v1alpha1.ConditionRecordsProtected, metav1.ConditionFalse, v1alpha1.ReasonRecordsLost,
-		"may wait in a failure queue", advice)
+	must.Equal(t, newWorld(t, unbounded).withRecords().drop().advance(999*day).MayMigrate, false, "unbounded")
 }
 
-func TestEvaluate_RecreatesDroppedTableThatHadOnlyLeaseRows(t *testing.T) {
-	w := newWorld(t, everyMinute)
-	w.facts.Records.Sample = &lossdetect.Sample{
-		Counters: lossdetect.Counters{Clock: w.now, Table: 1, Rows: 2, Live: 2},
-		Ages:     lossdetect.Ages{Known: true},
-		Check:    lossdetect.CanaryCheck{Known: true},
-	}
-	must.Equal(t, NothingRecorded(&w.step().Status), true, "nothing is recorded")
-	must.Equal(t, w.Status.Table.Rows, 0)
+func TestDroppedTable_IsRecreatedOnceAcknowledged(t *testing.T) {
+	w := newWorld(t, window100h).withRecords().drop().pause(time.Minute)
+	must.Equal(t, w.annotate(v1alpha1.AcknowledgeAnnotation, w.Status.Warnings[0].ID).MayMigrate, true)
+	w.advance(time.Minute).mustWarn("")
+	w.truncate().restore().mustWarn("")
+}
 
-	w.facts.Database.Schema = missingTable()
-	w.facts.Records.Sample = nil
+func TestDroppedTable_IsRecreatedAfterStatusIsDeleted(t *testing.T) {
+	w := newWorld(t, window100h).withRecords().drop()
+	deleteStatus(w)
 	must.Equal(t, w.step().MayMigrate, true)
-	must.EqualList(t, w.warnings(), nil)
+}
+
+func TestDroppedTable_IsLossUntilCompleteRestore(t *testing.T) {
+	for name, test := range map[string]struct {
+		lacks time.Duration
+		want  string
+	}{
+		"complete":           {0, ""},
+		"lacks half an hour": {30 * time.Minute, "RecordsLost critical"},
+		"empty":              {week, "RecordsLost critical"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, window100h).record("orders", day, 15*time.Minute).step().drop()
+			w.deleteNewer("orders", test.lacks).advance(time.Hour).restore().mustWarn(test.want)
+			w.step().mustWarn(test.want)
+			if test.want != "" {
+				must.Equal(t, *w.Status.Loss, v1alpha1.LossStatus{FoundAt: *hoursAgo(0)})
+			}
+		})
+	}
+}
+
+func TestDroppedTable_IsLossOfRecordsUnderTenMinutesOld(t *testing.T) {
+	w := newWorld(t, window100h).record("orders", time.Minute).step()
+	w.drop().mustWarn("RecordsLost critical")
+	w.restore().mustWarn("")
+	w.drop().truncate().restore().mustWarn("RecordsLost critical")
+}
+
+func TestDroppedTable_IsRecreatedIfItHadOnlyLeaseRows(t *testing.T) {
+	w := newWorld(t, everyMinute).truncate().step()
+	must.Equal(t, NothingRecorded(&w.Status), true, "nothing is recorded")
+	must.Equal(t, w.Status.Table.Rows, 0)
+	w.drop().mustWarn("")
+	must.Equal(t, w.MayMigrate, true)
 }

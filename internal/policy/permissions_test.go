@@ -32,7 +32,7 @@ func unreachable(w *world) {
 	w.facts.Database = DatabaseFacts{Inspected: true, Connection: &errclass.Failure{Reason: v1alpha1.ReasonUnreachable}}
 }
 
-func loseState(w *world) { w.step().inbox.Status.WorkingState = "damaged" }
+func deleteStatus(w *world) { w.step().inbox.Status = v1alpha1.MessagingInboxStatus{} }
 
 func withRole(role RoleFacts) func(*world) {
 	role.Denied = cmp.Or(role.Denied, &errclass.Failure{Class: errclass.WaitingOnUser, Reason: v1alpha1.ReasonPermissionDenied})
@@ -65,8 +65,8 @@ func TestEvaluate_DoubtStopsOnlyWhatItMakesUnsafe(t *testing.T) {
 			w.facts.Database.Schema.DeletionBlocker = &errclass.Failure{Class: errclass.Transient, Message: "no index"}
 		}, "renew ready", "SchemaMismatch"},
 		"Jobs not read":       {"", func(w *world) { w.facts.Cluster = nil }, "renew ready", ""},
-		"unreadable status":   {"", loseState, "renew delete ready", ""},
-		"lost records":        {"", func(w *world) { w.sample(true).sample(false) }, "renew delete ready", ""},
+		"deleted status":      {"", deleteStatus, "renew delete ready", ""},
+		"lost records":        {"", func(w *world) { w.loseRecords() }, "renew delete ready", ""},
 		"role without DELETE": {"", withRole(RoleFacts{MayRenew: true}), "renew ready", "PermissionDenied"},
 		"role without UPDATE": {"", withRole(RoleFacts{}), "ready", "PermissionDenied"},
 		"handler elsewhere": {"", func(w *world) {
@@ -135,9 +135,9 @@ func TestEvaluate_StopsOnlyUnsafeRun(t *testing.T) {
 		"new image for pending pod": {active(func(run *ActiveRun) { run.Outdated, run.NotStarted = true, "no image" }), true, true},
 		"wrong database":            {withRole(RoleFacts{WrongDatabase: true}), true, true},
 
-		"unsafe retention":  {func(w *world) { w.inbox.Spec.Retention.ApplicationPeriod = "1h" }, true, false},
-		"unreadable status": {loseState, false, false},
-		"longer retention":  {active(func(run *ActiveRun) { run.Retention -= time.Hour }), true, false},
+		"unsafe retention": {func(w *world) { w.inbox.Spec.Retention.ApplicationPeriod = "1h" }, true, false},
+		"deleted status":   {deleteStatus, false, false},
+		"longer retention": {active(func(run *ActiveRun) { run.Retention -= time.Hour }), true, false},
 	} {
 		for renewOnly, want := range map[bool]bool{false: test.stopsRun, true: test.stopsRenewal} {
 			w := newWorld(t, ordinary)

@@ -79,67 +79,6 @@ func TestCoverage_RequiresRecord(t *testing.T) {
 	}
 }
 
-// Updating the status for every message would overload the API server.
-func TestLastRecords_UpdateHourly(t *testing.T) {
-	statuses := []v1alpha1.TransportStatus{{Name: "orders"}, {Name: "mail"}, {Name: "reports"}}
-	at := func(minutes time.Duration) time.Time { return noon.Add(minutes * time.Minute) }
-	step := func(orders, mail time.Time) []time.Time {
-		saveLastRecords(statuses, map[string]time.Time{"orders": orders, "mail": mail})
-		must.Equal(t, statuses[2].LastRecord == nil, true, "reports has no record")
-		return []time.Time{statuses[0].LastRecord.Time, statuses[1].LastRecord.Time}
-	}
-	must.EqualList(t, step(at(0), at(10)), []time.Time{at(0), at(10)}, "at first")
-	must.EqualList(t, step(at(59), at(59)), []time.Time{at(0), at(10)}, "within the hour")
-	must.EqualList(t, step(at(60), at(59)), []time.Time{at(60), at(59)}, "after an hour, both at once")
-}
-
-func TestCoverage_FindsTransportsWithoutWindow(t *testing.T) {
-	const retention = 168 * time.Hour
-	now := time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)
-	ago := func(d time.Duration) []v1alpha1.UncoveredTransport {
-		return []v1alpha1.UncoveredTransport{{Name: "audit", LastSeen: metav1.NewTime(now.Add(-d))}}
-	}
-	spec := declared(t, "transports: [{name: orders, type: amqp}, {name: failed, type: doctrine, inbox: false}]")
-	for name, test := range map[string]struct {
-		before []v1alpha1.UncoveredTransport
-		found  TransportSample
-		want   string
-	}{
-		"nothing was found":         {nil, TransportSample{}, ""},
-		"undeclared":                {nil, TransportSample{Others: []string{"audit"}}, "audit 0s"},
-		"declared without an inbox": {nil, TransportSample{Others: []string{"failed"}}, "failed 0s"},
-		"covered or reserved": {
-			nil,
-			TransportSample{Others: []string{"orders", "messaginginbox.drill", "messaginginbox.lease"}},
-			"",
-		},
-		"missed by this sample": {
-			ago(170 * time.Hour), TransportSample{Others: []string{"zoo"}}, "audit 170h0m0s, zoo 0s",
-		},
-		"last record expired": {ago(193 * time.Hour), TransportSample{}, ""},
-		"records deleted":     {ago(time.Hour), TransportSample{All: true}, ""},
-		"seen again": {
-			ago(23 * time.Hour), TransportSample{Others: []string{"audit"}}, "audit 23h0m0s",
-		},
-		"seen again a day later": {
-			ago(24 * time.Hour), TransportSample{Others: []string{"audit"}}, "audit 0s",
-		},
-		"more than the limit": {
-			ago(time.Hour), TransportSample{Others: strings.Split("a b c d e f g h i j k l", " ")},
-			"a 0s, audit 1h0m0s, b 0s, c 0s, d 0s, e 0s, f 0s, g 0s, h 0s, i 0s",
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			var uncovered []string
-			for _, transport := range uncoveredTransports(test.before, test.found, Load(&v1alpha1.MessagingInbox{Spec: *spec}).KnownTransports(),
-				retention, now) {
-				uncovered = append(uncovered, fmt.Sprintf("%s %s", transport.Name, now.Sub(transport.LastSeen.Time)))
-			}
-			must.Equal(t, strings.Join(uncovered, ", "), test.want)
-		})
-	}
-}
-
 func TestCoverage_NamesUndeclaredTransports(t *testing.T) {
 	const transports = "transports: [{name: orders, type: amqp}, {name: failed, type: doctrine, inbox: false}"
 	forgotten := []v1alpha1.UncoveredTransport{{Name: "audit\n"}, {Name: "failed"}, {Name: "orders"}}
@@ -151,23 +90,22 @@ func TestCoverage_NamesUndeclaredTransports(t *testing.T) {
 		v1alpha1.ReasonSucceeded)
 }
 
-func TestUpdateUndeclared_KeepsFirstTimeUntilTransportIsDeclared(t *testing.T) {
+func TestUndeclaredSince_KeepsFirstTimeUntilTransportIsDeclared(t *testing.T) {
 	w := newWorld(t, ordinary)
 	recordsOf("failed")(w)
-	must.Equal(t, w.State.UndeclaredSince.IsZero(), true, "for a transport with inbox: false")
+	must.Equal(t, HasUndeclaredRecords(w.inbox), false, "for a transport with inbox: false")
 
 	recordsOf("failed", "mail")(w)
-	must.Equal(t, w.advance(25*time.Hour).State.UndeclaredSince, start)
+	must.Equal(t, UndeclaredSince(&w.Spec, w.advance(25*time.Hour).Status.Table).Time, start)
 
 	w.facts.Records.Transports = nil
-	must.Equal(t, w.advance(time.Hour).State.UndeclaredSince, start, "while the names cannot be read")
+	must.Equal(t, UndeclaredSince(&w.Spec, w.advance(time.Hour).Status.Table).Time, start, "while the names cannot be read")
 
 	w.change("transports: [{name: orders, type: amqp}, {name: failed, type: amqp}, {name: mail, type: amqp}]")
-	must.Equal(t, w.State.UndeclaredSince.IsZero(), true, "after the transport was declared")
+	must.Equal(t, HasUndeclaredRecords(w.inbox), false, "after the transport was declared")
 }
 
 func TestCoverage_ReportsUndeclaredTransportOnlyWhileRecent(t *testing.T) {
-	const week = 7 * 24 * time.Hour
 	w := newWorld(t, ordinary)
 	newest := map[string]time.Time{"mail": start}
 	w.facts.Records.Transports = &TransportSample{All: true, Others: []string{"mail"}, NewestOfOthers: newest}
@@ -175,8 +113,8 @@ func TestCoverage_ReportsUndeclaredTransportOnlyWhileRecent(t *testing.T) {
 		t.Helper()
 		coverage := meta.FindStatusCondition(w.Status.Conditions, v1alpha1.ConditionCoverageComplete)
 		must.Equal(t, coverage.Reason == v1alpha1.ReasonUncoveredRecords, want, "the condition", when)
-		must.Equal(t, !w.State.UndeclaredSince.IsZero(), want, "the alert", when)
-		must.Equal(t, len(w.Status.Table.UncoveredTransports), 1, "listed transports", when)
+		must.Equal(t, HasUndeclaredRecords(w.inbox), want, "the alert", when)
+		must.Equal(t, len(w.Status.Table.UncoveredTransports) == 1, want, "the list", when)
 	}
 	w.advance(week - time.Second)
 	mustReport(true, "within a week")
@@ -194,32 +132,49 @@ func TestCoverage_ReportsUndeclaredTransportOnlyWhileRecent(t *testing.T) {
 	mustReport(true, "if the age is unknown")
 }
 
-func TestCoverage_RecentTransportDisplacesIdleOne(t *testing.T) {
-	found := TransportSample{All: true, Others: strings.Fields("a b c d e f g h i j"), NewestOfOthers: map[string]time.Time{}}
-	for _, name := range found.Others {
-		found.NewestOfOthers[name] = start.AddDate(0, 0, -30)
-	}
-	w := newWorld(t, ordinary)
-	w.facts.Records.Transports = &found
-	w.step()
-
-	found.Others = append(found.Others, "mail")
-	found.NewestOfOthers["mail"] = start
-	var names []string
-	for _, transport := range w.step().Status.Table.UncoveredTransports {
-		names = append(names, transport.Name)
-	}
-	must.Equal(t, strings.Join(names, " "), "a b c d e f g h i mail")
-}
-
 func TestNothingRecorded_EndsWithFirstRecord(t *testing.T) {
 	w := newWorld(t, ordinary).step()
 	must.Equal(t, NothingRecorded(&w.Status), false, "before the first sample")
 
 	recordsOf()(w)
 	must.Equal(t, NothingRecorded(&w.Status), true, "in an empty table")
-	must.Equal(t, NothingRecorded(&w.sample(true).Status), false, "with a record")
+	must.Equal(t, NothingRecorded(&w.withRecords().Status), false, "with a record")
 
-	w.Status.Table.OldestRecord = nil
+	w.truncate().advance(2 * week)
 	must.Equal(t, NothingRecorded(&w.Status), false, "after the record has expired")
+}
+
+func TestLastRecord_IsExactAndOutlastsRecord(t *testing.T) {
+	w := newWorld(t, ordinary).withRecords()
+	must.Equal(t, w.Status.Transports[0].LastRecord.Time, start.Add(-time.Hour))
+	must.Equal(t, w.record("orders", 20*time.Second).step().Status.Transports[0].LastRecord.Time, start.Add(-20*time.Second))
+	w.truncate().record("orders", day).step()
+	must.Equal(t, w.Status.Transports[0].LastRecord.Time, start.Add(-20*time.Second))
+	must.Equal(t, w.Status.Transports[1].LastRecord, nil, "a transport without records")
+}
+
+func TestUncoveredTransports_KeepsListedNamesWithinLimit(t *testing.T) {
+	w := newWorld(t, ordinary)
+	listAfter := func(names string) string {
+		w.now = w.now.Add(time.Hour)
+		recordsOf(strings.Fields(names)...)(w)
+		var listed []string
+		for _, transport := range w.Status.Table.UncoveredTransports {
+			listed = append(listed, fmt.Sprint(transport.Name, w.now.Sub(transport.Since.Time).Hours()))
+		}
+		return strings.Join(listed, " ")
+	}
+	must.Equal(t, listAfter("z"), "z0")
+	must.Equal(t, listAfter("a b c d e f g h i j k z"), "a0 b0 c0 d0 e0 f0 g0 h0 i0 z1")
+	must.Equal(t, UndeclaredSince(&w.Spec, w.Status.Table).Time, start.Add(time.Hour), "the earliest")
+	must.Equal(t, listAfter(""), "", "after the records were deleted")
+}
+
+func TestUncoveredTransports_LeavesNoPlaceToIdleOnes(t *testing.T) {
+	w := newWorld(t, ordinary)
+	for name := range strings.FieldsSeq("a b c d e f g h i j") {
+		w.record(name, 30*day)
+	}
+	w.record("mail", 0).step()
+	must.EqualList(t, w.Status.Table.UncoveredTransports, []v1alpha1.UncoveredTransport{{Name: "mail", Since: *hoursAgo(0)}})
 }

@@ -104,7 +104,7 @@ func TestEvaluate_PermitsSnapshotsOnlyForOneTable(t *testing.T) {
 func TestPlanRenewal_ReliesOnMaxAgeOnlyIfRetentionCoversIt(t *testing.T) {
 	for maxAge, want := range map[string]bool{"48h": true, "720h": false} {
 		spec := declared(t, withFailureQueue("type: doctrine, redelivery: {maxAge: "+maxAge+"}"))
-		must.Equal(t, planRenewal(spec, 0, nil).Rule.RequiredByMaxAge > 0, want, maxAge)
+		must.Equal(t, planRenewal(spec, true, nil).Rule.RequiredByMaxAge > 0, want, maxAge)
 	}
 }
 

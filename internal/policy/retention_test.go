@@ -65,14 +65,14 @@ func TestRequirement_UsesEveryDeclaredField(t *testing.T) {
 func TestRetentionSafe_NamesEveryShortPeriod(t *testing.T) {
 	const application = "Raise Symfony's inbox.retention to 360000 seconds, then set spec.retention.applicationPeriod"
 	for retention, advice := range map[string]string{
-		"{period: 99h}":                          "Set spec.retention.period to 100h or more.",
-		"{period: 100h, applicationPeriod: 99h}": application + " to 100h.",
-		"{period: 99h, applicationPeriod: 99h}":  application + " and spec.retention.period to 100h.",
+		"{period: 99h}":                          "Set spec.retention.period to 4d4h or more.",
+		"{period: 100h, applicationPeriod: 99h}": application + " to 4d4h.",
+		"{period: 99h, applicationPeriod: 99h}":  application + " and spec.retention.period to 4d4h.",
 	} {
 		spec := declared(t, "retention: "+retention+"\n  transports: [{name: a, type: custom, redelivery: {window: 90h30m}}]")
 		condition := RetentionSafe(spec, Requirement(spec))
 		mustBe(t, condition, metav1.ConditionFalse, v1alpha1.ReasonTooShort,
-			"is 99h (4d 3h), but transport a requires 100h (4d 4h). "+advice)
+			"is 4d3h, but transport a requires 4d4h. "+advice)
 		mustBeBrief(t, condition)
 	}
 }
@@ -81,7 +81,7 @@ func TestRetentionSafe_NamesEveryShortPeriod(t *testing.T) {
 func TestRetentionSafe_DefaultsToSymfonyRetention(t *testing.T) {
 	const spec = "retention: {period: 720h%s}\n  transports: [{name: a, type: custom, redelivery: {window: %s}}]"
 	for name, test := range map[string]struct{ declared, window, reason, message string }{
-		"a window that the default covers":   {"", "150h", v1alpha1.ReasonSucceeded, "covers the 165h"},
+		"a window that the default covers":   {"", "150h", v1alpha1.ReasonSucceeded, "covers the 6d21h"},
 		"a longer window":                    {"", "153h", v1alpha1.ReasonTooShort, "inbox.retention"},
 		"an application that never deletes":  {", applicationPeriod: Never", "600h", v1alpha1.ReasonSucceeded, ""},
 		"the application's own, long enough": {", applicationPeriod: 169h", "153h", v1alpha1.ReasonSucceeded, ""},

@@ -26,14 +26,6 @@ func TestEvaluate_StartsFirstRenewalBeforeTick(t *testing.T) {
 	must.Equal(t, w.endRun(v1alpha1.PruningRun{Result: v1alpha1.RunDone}).StartRun, nil, "after the first run")
 }
 
-// The sample precedes the Job, so the Job cannot have affected it.
-func TestEvaluate_UsesSampleFromBeforeStartedRun(t *testing.T) {
-	w := newWorld(t, everyMinute)
-	w.facts.Cluster.Pruning.Started = &JobSequence{Created: 1}
-	must.Equal(t, w.sample(true).State.History != nil, true)
-	must.Equal(t, w.State.PruneJobs.Active() && w.StartRun == nil, true)
-}
-
 func TestEvaluate_ReportsOverdueRun(t *testing.T) {
 	w := newWorld(t, everyMinute).step()
 	w.advance(w.startRun().MaxDuration).mustBe(v1alpha1.ConditionPruningHealthy, metav1.ConditionUnknown, v1alpha1.ReasonPending)
@@ -72,34 +64,13 @@ func TestEvaluate_RefusesUnsafeRequest(t *testing.T) {
 		{"", "drill", "must start with prune@ or dry-run@"},
 	} {
 		w := newWorld(t, ordinary+test.spec)
-		if strings.HasPrefix(test.spec, "schema") {
+		if strings.HasPrefix(test.spec, "migration") {
 			w.facts.Database.Schema = missingTable()
 		}
 		request := w.annotate(v1alpha1.RequestAnnotation, test.kind+"@1").Status.LastRequest
 		must.Equal(t, request.Result, string(v1alpha1.RunRefused), test.spec)
 		must.Contain(t, request.Message, test.want)
 		must.Equal(t, w.StartRun != nil && w.StartRun.Requested, false, test.spec)
-	}
-}
-
-func TestEvaluate_StartsOneRunAfterMissedDeadline(t *testing.T) {
-	failed := v1alpha1.PruningRun{Result: v1alpha1.RunFailed}
-	w := newWorld(t, ordinary+"pruning: {schedule: '0 * * * *'}").step()
-	w.startRun()
-	w.endRun(failed)
-	for range 2 {
-		w.inbox.Status.Renewal.LastScan = wholeSeconds(w.now)
-		must.Equal(t, w.advance(time.Minute).StartRun, nil, "before the deadline")
-
-		w.inbox.Status.Renewal.LastScan = hoursAgo(200)
-		unwritten := w.inbox
-		w.advance(time.Minute).mustBe(v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
-		must.Equal(t, w.step().StartRun != nil, true, "until the Job exists")
-		w.startRun()
-		w.inbox = unwritten // The manager restarts before it writes the status.
-		must.Equal(t, w.endRun(failed).StartRun, nil, "after the run")
-		must.Equal(t, w.advance(time.Minute).StartRun, nil, "a minute later")
-		must.EqualList(t, w.warnings(), []string{v1alpha1.ReasonRenewalOverdue})
 	}
 }
 
@@ -139,7 +110,7 @@ func TestEvaluate_NamesWhyDryRunIsRefusedWhilePruningIsSuspended(t *testing.T) {
 func TestRecordRuns_KeepsDryRunOutOfPruningStatus(t *testing.T) {
 	run := v1alpha1.PruningRun{Result: v1alpha1.RunDone, Cutoff: hoursAgo(100), RowsDeleted: 9}
 	d := RecordRuns(newWorld(t, ordinary).inbox, PruningJobs{Ended: []EndedRun{{Result: &run, DryRun: true}}})
-	must.Equal(t, d.Status.Pruning, nil)
+	must.Equal(t, *d.Status.Pruning, v1alpha1.PruningStatus{})
 }
 
 func TestOutcome_KeepsBothCausesIfScanAndDeletionFail(t *testing.T) {
@@ -147,4 +118,46 @@ func TestOutcome_KeepsBothCausesIfScanAndDeletionFail(t *testing.T) {
 		Result: v1alpha1.RunFailed, Message: "The table is locked.", Scan: &v1alpha1.ScanResult{Problem: "Redis is down."},
 	}}.Outcome()
 	must.Equal(t, message, "The table is locked. The scan failed: Redis is down.")
+}
+
+func TestEvaluate_StartsNoSecondRun(t *testing.T) {
+	w := newWorld(t, ordinary)
+	w.facts.Cluster.Pruning.Started = "new"
+	must.Equal(t, w.step().StartRun, nil, "after a Job was created")
+	must.Equal(t, w.Status.Pruning.ActiveJob, "new")
+
+	w = newWorld(t, ordinary)
+	w.step().startRun()
+	deleteStatus(w)
+	must.Equal(t, w.step().StartRun, nil, "after the status was deleted")
+	must.Equal(t, w.Status.Pruning.ActiveJob, "prune")
+}
+
+func TestEvaluate_StartsOneRunAfterMissedDeadline(t *testing.T) {
+	failed := v1alpha1.PruningRun{Result: v1alpha1.RunFailed}
+	w := newWorld(t, ordinary+"pruning: {schedule: '0 0 * * *'}").step()
+	for range 2 {
+		deadline := w.scan(v1alpha1.ScanResult{}).Status.Renewal.Deadline
+		w.advance(deadline.Sub(w.now) - time.Minute).startRun()
+		must.Equal(t, w.endRun(failed).advance(time.Minute).StartRun, nil, "at the deadline")
+
+		w.advance(time.Minute).mustBe(v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
+		w.step().startRun() // The run is due until its Job exists.
+		must.Equal(t, w.endRun(failed).StartRun, nil, "after the run")
+		must.Equal(t, w.advance(time.Minute).StartRun, nil, "a minute later")
+		w.mustWarn("RenewalOverdue critical")
+		w.advance(day)
+	}
+}
+
+func TestEvaluate_RepeatsStoppedRunOnlyIfScheduled(t *testing.T) {
+	for job, repeats := range map[string]bool{"prune": false, "earlier": true} {
+		w := newWorld(t, everyMinute)
+		w.inbox.Status.LastRequest = &v1alpha1.RequestStatus{Job: job}
+		w.step().startRun()
+		w.step().facts.Cluster.Pruning.Stopped = "prune"
+		w.endRun(v1alpha1.PruningRun{Result: v1alpha1.RunStopped})
+		must.Equal(t, w.StartRun != nil, repeats, "the last request started Job", job)
+		must.EqualList(t, w.Events, []Event{{Reason: "RunStopped", Action: "Prune", Message: "Job prune was stopped."}})
+	}
 }

@@ -22,12 +22,12 @@ func TestEvaluate_RenewsFromFoundTablesWithoutDeclaredQueue(t *testing.T) {
 	must.Equal(t, w.Status.Renewal, nil)
 	must.Equal(t, w.Renewal.Enabled, false)
 	must.Equal(t, conditionOf(w.Decision, v1alpha1.ConditionRecordsRenewed).Status, "")
-	required := *w.State.Required
+	required := *w.Required
 
 	must.Equal(t, w.findTables("public.failed").answers(), "renew delete ready")
 	must.Equal(t, w.Renewal.Enabled, true)
 	must.Equal(t, w.Renewal.Rule.Spacing() > required, true, "marks are over one window apart")
-	must.Equal(t, *w.State.Required, required)
+	must.Equal(t, *w.Required, required)
 	w.mustBe(v1alpha1.ConditionRecordsRenewed, metav1.ConditionUnknown, v1alpha1.ReasonPending)
 
 	deadline := w.Status.Renewal.Deadline.Time

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"testing"
@@ -10,48 +11,14 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/errclass"
-	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-// warningsOf evaluates the warnings as a reconcile does, and summarizes them as in
-// "RecordsLost critical, ForeignPurge".
-func warningsOf(r *Resource, facts warningEvidence) string {
-	facts.History = r.endPastEvents(facts)
-	r.Status.Warnings = r.warnings(facts)
-	var all []string
-	for _, w := range r.Status.Warnings {
-		text := w.Reason
-		if w.Critical {
-			text += " critical"
-		}
-		all = append(all, text)
-	}
-	return strings.Join(all, ", ")
-}
-
-func acknowledge(r *Resource, id string, history *lossdetect.History) *lossdetect.History {
-	r.Annotations = map[string]string{v1alpha1.AcknowledgeAnnotation: id}
-	return r.acknowledge(history)
-}
-
-// reconciled returns a resource that was reconciled with the spec.
-func reconciled(spec *v1alpha1.MessagingInboxSpec) *Resource {
-	return Evaluate(&v1alpha1.MessagingInbox{Spec: *spec}, &Facts{}, start).Resource
-}
-
-// scanned records a complete scan of the queues, each with one new message, and returns its result.
-func scanned(r *Resource, at time.Time, queues ...string) *v1alpha1.ScanResult {
-	if r.Status.Renewal == nil {
-		r.Status.Renewal = &v1alpha1.RenewalStatus{}
-	}
-	r.Status.Renewal.LastScan = wholeSeconds(at)
-	r.Status.Renewal.Deadline = nil
-	scan := &v1alpha1.ScanResult{}
+// messagesIn returns a complete scan that found one new message in each queue.
+func messagesIn(queues ...string) v1alpha1.ScanResult {
+	var scan v1alpha1.ScanResult
 	for _, queue := range queues {
-		scan.Queues = append(scan.Queues, v1alpha1.ScannedQueue{
-			Source: "public.messenger_messages", Queue: queue, Messages: 1, OldestMessage: wholeSeconds(at),
-		})
+		scan.Queues = append(scan.Queues, v1alpha1.ScannedQueue{Source: "public.messenger_messages", Queue: queue, Messages: 1})
 	}
 	return scan
 }
@@ -60,36 +27,31 @@ const doctrineOnly = "transports: [{name: a, type: doctrine, failureTransport: f
 	"{name: failed, type: doctrine, inbox: false}]"
 
 func TestRecordsProtected_ShowsCriticalWarningFirstAndLeavesReadyAlone(t *testing.T) {
-	r := evaluated(t, 100, 336)
-	r.Status.Renewal = &v1alpha1.RenewalStatus{Deadline: hoursAgo(1)}
-	purge := &lossdetect.History{EarlyPurge: &lossdetect.EarlyPurge{Age: 168 * time.Hour}}
-	must.Equal(t, warningsOf(r, warningEvidence{History: purge, Now: start}),
-		"RenewalOverdue critical, ForeignPurge")
-
-	protected := RecordsProtected(r.Status.Warnings)
-	mustBe(t, protected, metav1.ConditionFalse, v1alpha1.ReasonRenewalOverdue, "has RenewalOverdue, ForeignPurge")
-	for _, w := range r.Status.Warnings {
-		summary := Summarize(append(allGood(), RecordsProtected([]v1alpha1.Warning{w})))
-		must.Equal(t, summary[0].Status, metav1.ConditionTrue, w.Reason)
-	}
+	w := newWorld(t, ordinary+year).record("orders", week).record("orders", time.Hour).scan(messagesIn())
+	w.deleteOlder("orders", week).step().mustWarn("ForeignPurge")
+	w.advance(5 * day).mustWarn("RenewalOverdue critical, ForeignPurge")
+	w.mustBe(v1alpha1.ConditionRecordsProtected, metav1.ConditionFalse, v1alpha1.ReasonRenewalOverdue, "has RenewalOverdue, ForeignPurge")
+	w.mustBe(v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
 }
 
 func TestRenewalOverdue_LastsWhileFailedMessagesWait(t *testing.T) {
-	r := reconciled(declared(t, doctrineOnly))
-	r.Status.Renewal = &v1alpha1.RenewalStatus{LastLateScan: wholeSeconds(start)}
-	month := start.Add(720 * time.Hour)
-	must.Equal(t, warningsOf(r, warningEvidence{Scan: scanned(r, month, "failed"), Now: month}), "RenewalOverdue")
-	must.Equal(t, warningsOf(r, warningEvidence{Scan: &v1alpha1.ScanResult{Problem: "denied"}, Now: month}), "RenewalOverdue")
-	old := scanned(r, month, "default", "failed")
+	w := newWorld(t, doctrineOnly).step()
+	w.advance(30 * day).scan(messagesIn("failed")).mustWarn("RenewalOverdue")
+	w.advance(time.Hour).startRun()
+	w.endRun(v1alpha1.PruningRun{Scan: &v1alpha1.ScanResult{Problem: "denied"}}).mustWarn("RenewalOverdue")
+	old := messagesIn("default", "failed")
 	old.Queues[1].WithoutID = 1 // so it never had a record
-	must.Equal(t, warningsOf(r, warningEvidence{Scan: old, Now: month}), "")
-	must.Equal(t, warningsOf(r, warningEvidence{Scan: scanned(r, month, "failed"), Now: month}), "", "a later failure")
+	w.advance(time.Hour).scan(old).mustWarn("")
+	w.advance(time.Hour).scan(messagesIn("failed")).mustWarn("") // This message failed later.
 
-	r.Status.Renewal.LastLateScan = wholeSeconds(month)
-	facts := warningEvidence{Scan: scanned(r, month, "failed"), Now: month}
-	warningsOf(r, facts)
-	acknowledge(r, "late-20260603-120000", nil)
-	must.Equal(t, warningsOf(r, facts), "", "acknowledged")
+	w.advance(30*day).scan(messagesIn("failed")).mustWarn("RenewalOverdue",
+		"kubectl annotate --overwrite -n shop messaginginbox/orders "+v1alpha1.AcknowledgeAnnotation+"=late-20260703-150000")
+	w.annotate(v1alpha1.AcknowledgeAnnotation, "late-20260703-150000").mustWarn("")
+}
+
+func TestUnreadableMessages_NamesProblem(t *testing.T) {
+	w := newWorld(t, doctrineOnly).scan(v1alpha1.ScanResult{Problem: "it cannot read row\x1b7", Unreadable: 2})
+	w.mustWarn("UnreadableMessages", "it cannot read row 7", "Symfony will delete")
 }
 
 func TestFailedMessagesMayWait_IgnoresOnlyDeclaredWorkQueues(t *testing.T) {
@@ -99,19 +61,10 @@ func TestFailedMessagesMayWait_IgnoresOnlyDeclaredWorkQueues(t *testing.T) {
 		strings.Replace(doctrineOnly, "inbox: false", "inbox: false, queue: {name: failed}", 1): {"default"},
 		strings.Replace(doctrineOnly, ", queue: {name: default}", "", 1):                        nil,
 	} {
-		r := reconciled(declared(t, spec))
 		for _, queue := range []string{"a", "default", "failed"} {
-			must.Equal(t, failedMessagesMayWait(&r.Spec, scanned(r, start, queue)), !slices.Contains(ignored, queue), spec, queue)
+			must.Equal(t, failedMessagesMayWait(declared(t, spec), new(messagesIn(queue))), !slices.Contains(ignored, queue), spec, queue)
 		}
 	}
-}
-
-func TestUnreadableMessages_NamesRow(t *testing.T) {
-	r := reconciled(declared(t, doctrineOnly))
-	scan := &v1alpha1.ScanResult{Problem: "it found 2 messages", Unreadable: 2, FirstUnreadable: "row 7\x1b"}
-	must.Equal(t, warningsOf(r, warningEvidence{Scan: scan}), "UnreadableMessages")
-	must.Equal(t, strings.TrimSpace(r.Status.Warnings[0].Subject), "row 7")
-	must.Contain(t, r.Status.Warnings[0].Message, "it found 2 messages", "Symfony will delete")
 }
 
 func TestEvaluate_NotesMessagesFromBeforeRenewalWithoutWarning(t *testing.T) {
@@ -170,7 +123,7 @@ func TestRecordsProtected_IsUnknownUntilFirstConnection(t *testing.T) {
 	w.step().mustBe(v1alpha1.ConditionRecordsProtected, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
 }
 
-func TestRecordsProtected_TakesFirstScanOnlyFromRunThatReadTheQueues(t *testing.T) {
+func TestRenewalStatus_TakesLastScanOnlyFromRunThatReadTheQueues(t *testing.T) {
 	for name, test := range map[string]struct {
 		scan v1alpha1.ScanResult
 		want time.Time
@@ -182,6 +135,6 @@ func TestRecordsProtected_TakesFirstScanOnlyFromRunThatReadTheQueues(t *testing.
 		w := newWorld(t, ordinary).step()
 		w.startRun()
 		w.endRun(v1alpha1.PruningRun{Result: v1alpha1.RunDone, Scan: &test.scan})
-		must.Equal(t, w.State.FirstScan, test.want, name)
+		must.Equal(t, cmp.Or(w.Status.Renewal.LastScan, &metav1.Time{}).Time, test.want, name)
 	}
 }
