@@ -114,3 +114,14 @@ func TestNothingRecorded_IsFalseAfterRunDeletedRecords(t *testing.T) {
 	status.Pruning = &v1alpha1.PruningStatus{RowsDeleted: 1}
 	must.Equal(t, NothingRecorded(status), false, "after the run")
 }
+
+func TestFailureQueues_OmitsQueueThatAnotherTransportUses(t *testing.T) {
+	for failed, want := range map[string][]string{
+		"type: doctrine":                         nil,
+		"type: doctrine, queue: {name: default}": nil,
+		"type: doctrine, queue: {name: failed}":  {"failed"},
+		"type: doctrine, queue: {table: failed}": {"failed"},
+	} {
+		must.EqualList(t, FailureQueues(declared(t, withFailureQueue(failed))), want, failed)
+	}
+}
