@@ -20,7 +20,6 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/cli"
-	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 	"github.com/messaginginbox/operator/internal/manifest"
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/test/support/apiserver"
@@ -76,7 +75,7 @@ func statusAfterFirstRun(inbox *v1alpha1.MessagingInbox) v1alpha1.MessagingInbox
 			Inspected: true, SchemaName: "public", Schema: policy.SchemaFacts{Met: true, TableID: "1", Renewable: true},
 		},
 		Records: policy.RecordFacts{
-			Sample:     &lossdetect.Sample{Counters: lossdetect.Counters{Clock: ranAt, Rows: 308_412, Bytes: 53 << 20}},
+			Sample:     &policy.TableSample{Rows: 308_412, Bytes: 53 << 20, Ends: map[string]policy.Ends{"async": {}}},
 			Transports: &policy.TransportSample{All: true, LastRecords: map[string]time.Time{"async": ranAt}},
 		},
 		Cluster: &policy.ClusterFacts{},
@@ -88,10 +87,7 @@ func statusAfterFirstRun(inbox *v1alpha1.MessagingInbox) v1alpha1.MessagingInbox
 		Job: "orders-prune-1", Result: v1alpha1.RunDone, CompletedAt: metav1.NewTime(ranAt), RenewOnly: !first.MayDelete,
 		Scan: &v1alpha1.ScanResult{StartedAt: new(metav1.NewTime(ranAt)), RecordsRenewed: 1, Queues: []v1alpha1.ScannedQueue{queue}},
 	}
-	facts.Cluster.Pruning = policy.PruningJobs{
-		Sequence: policy.JobSequence{Created: 1, Recorded: 1, LastStart: ranAt.Unix()},
-		Ended:    []policy.EndedRun{{Result: run}},
-	}
+	facts.Cluster.Pruning = policy.PruningJobs{LastStart: ranAt, Ended: []policy.EndedRun{{Result: run}}}
 	return policy.Evaluate(first.DeepCopy(), facts, ranAt).Status
 }
 
