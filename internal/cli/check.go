@@ -88,7 +88,7 @@ type checkReport struct {
 	// DatabaseInspected is false if only the manifest was checked.
 	DatabaseInspected bool               `json:"databaseInspected"`
 	Conditions        []metav1.Condition `json:"conditions"`
-	// Warnings omits the warnings that require table history.
+	// Warnings omits the warnings that require a stored status.
 	Warnings []v1alpha1.Warning `json:"warnings,omitempty"`
 	// Retention has the required retention and the ages at which records are deleted.
 	Retention *v1alpha1.RetentionStatus `json:"retention"`

@@ -50,12 +50,9 @@ type Names struct {
 	Unseen []string
 }
 
-// byName follows distinctTransportsSQL in the query of ReadTransports. Its result column is true if
-// all transport names were listed. It is completed by otherNames.
-const byName = `
-	SELECT (SELECT count(*) < %d FROM found), `
-
-const otherNames = `(SELECT coalesce(array_agg(name ORDER BY name), '{}')
+// otherNamesSQL follows distinctTransportsSQL. It selects Transports.All and Transports.Others.
+const otherNamesSQL = `
+	SELECT (SELECT count(*) < %d FROM found), (SELECT coalesce(array_agg(name ORDER BY name), '{}')
 	FROM (SELECT DISTINCT left(name::text, %d) COLLATE "C" AS name FROM found
 		WHERE name IS NOT NULL AND name::text <> ALL ($1::text[]) ORDER BY name LIMIT %d) AS others)`
 
@@ -69,8 +66,7 @@ func ReadTransports(
 	if _, hasKey := observed.UniqueKey(); !hasKey && !reader.hasTransportIndex {
 		return Transports{}, nil
 	}
-	statement := reader.names.Replace(reader.distinctTransportsSQL()) + fmt.Sprintf(byName, maxSteps) +
-		fmt.Sprintf(otherNames, maxNameLength, maxNames)
+	statement := reader.names.Replace(reader.distinctTransportsSQL()) + fmt.Sprintf(otherNamesSQL, maxSteps, maxNameLength, maxNames)
 	var found Transports
 	limits := postgres.Limits{StatementTimeout: transportsTimeout, LockTimeout: transportsTimeout / 2}
 	err := withIndexScans(ctx, on, limits, func(tx pgx.Tx) error {
