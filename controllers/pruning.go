@@ -3,9 +3,10 @@ package controllers
 import (
 	"cmp"
 	"context"
+	"errors"
 	"time"
 
-	"sigs.k8s.io/controller-runtime/pkg/client"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/controllers/jobs"
@@ -27,11 +28,19 @@ func (r *Reconciler) observePruning(ctx context.Context, s *scope) error {
 	if err != nil {
 		return err
 	}
-	var facts policy.PruningJobs
+	cluster := &policy.ClusterFacts{}
+	facts := &cluster.Pruning
 	storedJob := cmp.Or(s.Inbox.Status.Pruning, &v1alpha1.PruningStatus{}).ActiveJob
 	for i, run := range runs {
 		if !jobs.Finished(run.Job) && !jobs.Ready(run.Job) {
 			s.pollPods = true
+		}
+		if run.Deleted { // Its configuration is gone with the Job.
+			run.Prune.DryRun = policy.IsRequestedDryRun(s.Inbox, run.Job.Name)
+		}
+		answersRequest := jobs.HasRequestID(run.Job, policy.RequestID(s.Inbox))
+		if answersRequest {
+			cluster.RequestedJob = run.Job.Name
 		}
 		inStatus := run.Job.Name == storedJob
 		if !inStatus && !run.Prune.DryRun {
@@ -41,14 +50,14 @@ func (r *Reconciler) observePruning(ctx context.Context, s *scope) error {
 		switch {
 		case isNewest && !run.Deleted && run.End() == nil:
 			facts.Active = r.activeRun(s, run)
-		case run.Prune.DryRun && !inStatus:
+		case run.Prune.DryRun && !inStatus && !answersRequest:
 			// No request waits for this result. A later request has replaced it in the status.
 		default:
 			facts.Ended = append(facts.Ended, s.endedRun(run))
 		}
 	}
 	s.runs = runs
-	s.Facts.Cluster = &policy.ClusterFacts{Pruning: facts}
+	s.Facts.Cluster = cluster
 	return nil
 }
 
@@ -79,26 +88,47 @@ func (r *Reconciler) startPruning(ctx context.Context, s *scope, d *policy.Decis
 		config.Prune.RenewOnly = false // It counts even while spec.pruning.suspend forbids deletion.
 	}
 	job := r.JobTemplate.Prune(s.Inbox, config)
+	if run.Requested {
+		jobs.SetRequestID(job, policy.RequestID(s.Inbox))
+	}
 
 	facts := &s.Facts.Cluster.Pruning
 	err := r.tracker(s).Start(ctx, job, s.runs)
 	facts.StartRejection = jobs.Rejection(err)
-	if facts.StartRejection != "" {
+	switch {
+	case facts.StartRejection != "":
 		return nil
-	}
-	// A Job that exists already has just started, or the cache would have it. The next reconcile reads it.
-	if client.IgnoreAlreadyExists(err) != nil {
+	case apierrors.IsAlreadyExists(err):
+		return errors.Join(err, r.adoptPruning(ctx, s, job.Name))
+	case err != nil:
 		return err
 	}
-	s.pollPods = true
-	facts.Started = job.Name
-	if !run.DryRun {
-		facts.LastStart = s.now
-	}
-	if run.Requested && err == nil {
+	s.addStarted(job.Name, run.DryRun)
+	if run.Requested {
 		s.Facts.Cluster.RequestedJob = job.Name
 	}
-	return err
+	return nil
+}
+
+// adoptPruning adds a Job to the facts that has just started, or the cache would have it. It can be another
+// kind of run than the one that is due.
+func (r *Reconciler) adoptPruning(ctx context.Context, s *scope, name string) error {
+	existing, err := r.tracker(s).Get(ctx, name)
+	if err != nil {
+		return err
+	}
+	s.addStarted(name, existing.Prune.DryRun)
+	return nil
+}
+
+// addStarted adds a Job that has just started to the facts.
+func (s *scope) addStarted(name string, dryRun bool) {
+	s.pollPods = true
+	facts := &s.Facts.Cluster.Pruning
+	facts.Started = name
+	if !dryRun {
+		facts.LastStart = s.now
+	}
 }
 
 // stopPruning deletes the Job of the active run, and adds the outcome to the facts.

@@ -40,7 +40,7 @@ type Reconciler struct {
 	// Client writes to the API server and reads from the manager's cache, which holds only a few
 	// fields of each resource.
 	Client client.Client
-	// Live reads resources, Secrets, active Jobs and pods directly from the API server.
+	// Live reads resources, Secrets, Jobs and pods directly from the API server.
 	Live client.Reader
 	// Events records Kubernetes events.
 	Events events.EventRecorder
@@ -114,6 +114,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 
 // reconcile observes, evaluates and acts. A failed observation is a fact too. For example, the retention
 // is still evaluated while the database is down.
+//
+// Only reconcileSchema acts before that sequence, because the other observations need the table that it
+// creates or migrates.
 func (r *Reconciler) reconcile(statusCtx context.Context, inbox *v1alpha1.MessagingInbox) (ctrl.Result, error) {
 	ctx, cancel := context.WithTimeout(statusCtx, timeLimit) // The status is written even after the limit.
 	defer cancel()
@@ -125,7 +128,7 @@ func (r *Reconciler) reconcile(statusCtx context.Context, inbox *v1alpha1.Messag
 		return ctrl.Result{RequeueAfter: busyRecheck, Priority: new(priorityLast)}, r.stopRunOfOldSpec(ctx, s)
 	}
 
-	r.reconcileSchema(ctx, s) // The other observations need the table.
+	r.reconcileSchema(ctx, s)
 
 	err := r.observe(ctx, s)
 	decision := s.evaluate()

@@ -24,7 +24,8 @@ type PruningStatus struct {
 	// lastRun is the last finished run. A dry run is reported only in status.lastRequest.
 	// +optional
 	LastRun *PruningRun `json:"lastRun,omitempty"`
-	// rowsDeleted is the number of rows that all runs deleted since the resource was created.
+	// rowsDeleted is the number of rows that all runs deleted since the resource was created or its
+	// status was deleted.
 	// +optional
 	RowsDeleted int64 `json:"rowsDeleted"`
 }

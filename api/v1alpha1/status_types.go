@@ -4,8 +4,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// MessagingInboxStatus is the observed state of the inbox. All fields refer to the
-// observedGeneration of the conditions.
+// MessagingInboxStatus is the observed state of the inbox. A field that a reconcile could not
+// observe keeps its earlier value.
 type MessagingInboxStatus struct {
 	// observedGeneration is the newest generation of the spec that was reconciled.
 	// +optional
@@ -129,7 +129,8 @@ type ForeignPurge struct {
 
 // SchemaStatus identifies the table and lists any pending migration steps.
 type SchemaStatus struct {
-	// table is the schema-qualified name of the inbox table.
+	// table is the schema-qualified name of the inbox table. While the table is missing and
+	// status.loss.tableDropped is true, table and tableID describe the table that had the records.
 	// +optional
 	Table string `json:"table,omitempty"`
 	// tableID identifies the table within its server. It changes when the table is recreated.
@@ -165,7 +166,8 @@ type TableStatus struct {
 	// bytes is the size of the table, including its indexes.
 	// +optional
 	Bytes int64 `json:"bytes"`
-	// oldestRecord is the earliest handled_at of the covered transports.
+	// oldestRecord is the earliest handled_at of the covered transports. It is omitted if the table
+	// lacks Symfony's index on (consumer, handled_at).
 	// +optional
 	OldestRecord *metav1.Time `json:"oldestRecord,omitempty"`
 	// uncoveredTransports lists the transports that are not declared with an inbox, but of which a record

@@ -55,6 +55,9 @@ const (
 	// annotationTemplate holds a digest of the Template. Pod specs cannot be compared instead,
 	// because webhooks may rewrite them.
 	annotationTemplate = "messaginginbox.dev/template"
+	// annotationRequest holds the id of the request that started the Job. It prevents a second Job if
+	// the status lacks the request.
+	annotationRequest = "messaginginbox.dev/request-id"
 )
 
 const (
@@ -93,6 +96,14 @@ type Template struct {
 // Prune builds a pruning Job. Tracker.Start names it.
 func (t Template) Prune(inbox *v1alpha1.MessagingInbox, config runconfig.Config) *batchv1.Job {
 	return t.newJob(inbox, Prune, config, config.Prune.MaxDuration.Duration*(backoffLimit+1)+deadlineSlack)
+}
+
+// SetRequestID records on a Job which request started it.
+func SetRequestID(job *batchv1.Job, id string) { job.Annotations[annotationRequest] = id }
+
+// HasRequestID reports whether the request with this id started the Job.
+func HasRequestID(job *batchv1.Job, id string) bool {
+	return id != "" && job.Annotations[annotationRequest] == id
 }
 
 // Migrate builds the Job that applies a plan. Its name derives from the plan's digest.

@@ -40,8 +40,12 @@ type Tracker struct {
 
 // List returns the cached Jobs with the given purpose, ordered by their numbers.
 func (t Tracker) List(ctx context.Context, purpose Purpose) ([]batchv1.Job, error) {
+	return t.listFrom(ctx, t.Client, purpose)
+}
+
+func (t Tracker) listFrom(ctx context.Context, reader client.Reader, purpose Purpose) ([]batchv1.Job, error) {
 	var list batchv1.JobList
-	err := t.Client.List(ctx, &list, client.InNamespace(t.Inbox.Namespace), client.MatchingLabels(selectorLabels(t.Inbox, purpose)))
+	err := reader.List(ctx, &list, client.InNamespace(t.Inbox.Namespace), client.MatchingLabels(selectorLabels(t.Inbox, purpose)))
 	if err != nil {
 		return nil, fmt.Errorf("listing the %s Jobs: %w", purpose, err)
 	}
@@ -122,13 +126,18 @@ func (t Tracker) getAll(ctx context.Context, names []string) ([]*Run, error) {
 // Unrecorded returns the pruning runs whose outcome is not in the status, oldest first. It includes Jobs
 // that the status does not name, because a write failed or the status was deleted.
 func (t Tracker) Unrecorded(ctx context.Context) ([]*Run, error) {
-	cached, err := t.List(ctx, Prune)
+	var reader client.Reader = t.Client
+	if t.Inbox.Status.Pruning == nil {
+		// Without a status, only the list tells the next number, so a stale one could let runs overlap.
+		reader = t.Live
+	}
+	listed, err := t.listFrom(ctx, reader, Prune)
 	if err != nil {
 		return nil, err
 	}
 	numbers := sets.New(t.active()) // The cache may not have the newest Job yet.
-	for i := range cached {
-		numbers.Insert(number(cached[i].Name))
+	for i := range listed {
+		numbers.Insert(number(listed[i].Name))
 	}
 	var names []string
 	for _, n := range sets.List(numbers) {

@@ -48,6 +48,7 @@ func coverage(in *inputs, table *v1alpha1.TableStatus, transports []v1alpha1.Tra
 		return coverageEvidence{}
 	}
 	seen := coverageEvidence{Uncovered: table.UncoveredTransports, LastRecords: LastRecords(transports)}
+	// An unusable table is not queried, so the absence of records says nothing about the transports.
 	unusable := in.facts.Database.Connected() && !in.facts.Database.Schema.Usable()
 	if unusable && len(seen.LastRecords) == 0 {
 		seen.LastRecords = nil

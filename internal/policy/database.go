@@ -42,11 +42,15 @@ func CheckResolvedSchema(inbox *v1alpha1.MessagingInbox, resolved string) *errcl
 
 // schemaStatus returns the table's identity and plan. Without a connection or an inspection, it keeps the
 // stored status, because CheckResolvedSchema depends on it.
-func schemaStatus(in *inputs) *v1alpha1.SchemaStatus {
+func schemaStatus(in *inputs, loss *v1alpha1.LossStatus) *v1alpha1.SchemaStatus {
 	schema := &in.facts.Database.Schema
 	failedAfterSuccess := schema.Failure != nil && in.stored.Schema != nil
 	if !in.facts.Database.Connected() || failedAfterSuccess {
 		return in.stored.Schema
+	}
+	// While a restore is awaited, the identity stays that of the table that had the records.
+	if stored := in.stored.Schema; stored != nil && schema.Missing && awaitsRestore(loss) {
+		return &v1alpha1.SchemaStatus{Table: stored.Table, TableID: stored.TableID, Plan: schema.Plan}
 	}
 	return &v1alpha1.SchemaStatus{Table: tableName(in), TableID: schema.TableID, Plan: schema.Plan}
 }

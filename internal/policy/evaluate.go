@@ -48,14 +48,14 @@ func Evaluate(inbox *v1alpha1.MessagingInbox, facts *Facts, now time.Time) *Deci
 	in := newInputs(inbox, facts, now)
 
 	// Find out what has happened since the status was stored.
-	runs := recordRuns(in.stored, facts.Cluster)
-	scan := cmp.Or(facts.Scan, scanOf(runs.LastRun))
+	recorded := recordRuns(in.stored, facts.Cluster)
+	scan := cmp.Or(facts.Scan, scanOf(recorded.LastRun))
 	purges := detectPurges(in)
 	plan := planRenewal(in.spec, in.renews, purges)
 	renewal := renewalStatus(in, plan, scan)
 	foundLoss := detectLoss(in)
 	loss := remainingLoss(in, foundLoss, renewal, scan)
-	schema := schemaStatus(in)
+	schema := schemaStatus(in, loss)
 	transports := transportStatuses(in, schema, purges, loss)
 	table := tableStatus(in, transports)
 	warnings := criticalFirst(
@@ -65,7 +65,7 @@ func Evaluate(inbox *v1alpha1.MessagingInbox, facts *Facts, now time.Time) *Deci
 	gates := deletionGates{database: databaseReachable(facts.Database), schema: schemaReady(in, loss), retention: retentionSafe(in)}
 	may := permissions(in, gates, loss)
 	stop := mustStop(in, gates)
-	pruning := describePruning(in, gates, may, stop, runs.LastRun)
+	pruning := describePruning(in, gates, may, stop, recorded.LastRun)
 
 	// Report both.
 	checks := []metav1.Condition{
@@ -88,7 +88,7 @@ func Evaluate(inbox *v1alpha1.MessagingInbox, facts *Facts, now time.Time) *Deci
 		Transports:         transports,
 		Schema:             schema,
 		Table:              table,
-		Pruning:            pruningStatus(in, runs, may),
+		Pruning:            pruningStatus(in, recorded, may),
 		Renewal:            renewal,
 		LastRequest:        lastRequest(in, gates, may, pruning),
 		Loss:               loss,
@@ -98,7 +98,7 @@ func Evaluate(inbox *v1alpha1.MessagingInbox, facts *Facts, now time.Time) *Deci
 		Permissions:    may,
 		Refusal:        refusal(in, gates, may, pruning),
 		StopRun:        stop,
-		StartRun:       dueRun(in, may, runs, renewal),
+		StartRun:       dueRun(in, may, recorded, renewal),
 		Ages:           in.ages,
 		SchemaName:     in.schemaName,
 		Renewal:        plan,

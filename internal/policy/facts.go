@@ -158,7 +158,8 @@ type RoleFacts struct {
 // ClusterFacts describes the resource's Jobs.
 type ClusterFacts struct {
 	Pruning PruningJobs
-	// RequestedJob names the Job that the caller has just created for the pending request.
+	// RequestedJob names the Job of the request annotation: the one that the caller has just created, or
+	// one whose outcome is not in the status yet.
 	RequestedJob string
 }
 

@@ -33,8 +33,9 @@ func recordsToFollow(in *inputs, stored v1alpha1.TransportStatus, loss *v1alpha1
 	}
 	// The records of a dropped table are kept only to recognize a restore. Once the loss has ended, they
 	// would report it again.
-	dropped := in.facts.Database.Schema.Missing || awaitsRestore(in.stored.Loss)
-	if dropped && !awaitsRestore(loss) {
+	wasDropped := in.facts.Database.Schema.Missing || awaitsRestore(in.stored.Loss)
+	stillAwaitsRestore := awaitsRestore(loss)
+	if wasDropped && !stillAwaitsRestore {
 		return nil, nil
 	}
 	return stored.Oldest, stored.Recent

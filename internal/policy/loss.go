@@ -67,9 +67,9 @@ func hadNeededRecords(in *inputs) bool {
 
 // countsAsLoss reports whether it is a loss that a transport's recent record of this time is gone.
 //
-// After a pause of the manager, the record stands for newer ones that no sample has seen, so it counts even
-// beyond the required retention. It then counts only for a week, or a declared year would make it a loss that
-// Symfony's default cleanup takes the last record of a quiet transport.
+// A record counts for a week or the required retention, whichever is longer. It can count beyond the required
+// retention because, after a pause of the manager, it stands for newer records that no sample has seen. The
+// limit is a week because Symfony's default cleanup then deletes the last record of a quiet transport.
 func countsAsLoss(in *inputs, handled time.Time) bool {
 	limit := redelivery.DefaultInboxRetention
 	if required := in.ages.Required; required != nil {
@@ -160,17 +160,21 @@ func recordsLost(in *inputs, loss *v1alpha1.LossStatus, scan *v1alpha1.ScanResul
 	if loss == nil {
 		return nil
 	}
-	const restore = "Unless this was intended, pause the workers and restore the records from a backup."
 	const audit = "After a loss or a restore, only the verdict handled of inbox audit --list is an answer."
 	id := lossID(loss)
 	fact := fmt.Sprintf("Table %s lost records of messages that were handled before %s.", tableName(in), instantText(loss.FoundAt.Time))
+	remedy := "Unless this was intended, pause the workers and restore the records from a backup."
+	if previous := previousTable(in, loss); previous != "" {
+		fact = fmt.Sprintf("The spec now names table %s, which lacks the records of table %s.", tableName(in), previous)
+		remedy = revertOrMove
+	}
 	switch {
 	case isAcute(in, loss):
 		until := lossUntil(in, loss)
 		risk := "These messages can be handled twice" + untilClause(until) + "."
 		return &v1alpha1.Warning{
 			Reason: v1alpha1.ReasonRecordsLost, ID: id, Critical: true, Until: until,
-			Message: joinSentences(fact, risk, restore, audit),
+			Message: joinSentences(fact, risk, remedy, audit, acceptLoss(in, loss)),
 		}
 	case in.renews && failedMessagesMayWait(in.spec, scan):
 		const risk = "Some of these messages may wait in a failure queue, and a retry would handle them twice."
@@ -181,6 +185,26 @@ func recordsLost(in *inputs, loss *v1alpha1.LossStatus, scan *v1alpha1.ScanResul
 	default:
 		return nil
 	}
+}
+
+// revertOrMove is the next step if there is a previousTable.
+const revertOrMove = "Revert the change of the spec, or move the table with its records."
+
+// previousTable returns the table that had the records if the spec now names another, missing table. Otherwise
+// it returns "".
+func previousTable(in *inputs, loss *v1alpha1.LossStatus) string {
+	stored := in.stored.Schema
+	isMissing := in.facts.Database.Schema.Missing && awaitsRestore(loss)
+	if !isMissing || stored == nil || stored.Table == tableName(in) {
+		return ""
+	}
+	return stored.Table
+}
+
+// acceptLoss says when and how to acknowledge an acute loss.
+func acceptLoss(in *inputs, loss *v1alpha1.LossStatus) string {
+	return "If none of these messages can be redelivered, or handling them twice is harmless, run: " +
+		acknowledgeCommand(in.inbox, lossID(loss))
 }
 
 // untilClause returns " until TIME", or "" for nil.
@@ -201,7 +225,13 @@ func refusesNewTable(in *inputs, loss *v1alpha1.LossStatus) bool {
 
 // describeDrop explains the result of refusesNewTable.
 func describeDrop(in *inputs, loss *v1alpha1.LossStatus) string {
-	return fmt.Sprintf("Table %s was dropped while its records were still needed. "+
-		"It is not recreated%s, because with an empty table messages could be handled twice. "+
-		"Restore it from a backup (id of the loss: %s).", tableName(in), untilClause(lossUntil(in, loss)), lossID(loss))
+	fact := fmt.Sprintf("Table %s was dropped while its records were still needed. It is not recreated", tableName(in))
+	remedy := "Restore it from a backup."
+	if previous := previousTable(in, loss); previous != "" {
+		fact = fmt.Sprintf("The spec now names table %s, but the records of table %s are still needed. "+
+			"The new table is not created", tableName(in), previous)
+		remedy = revertOrMove
+	}
+	const reason = ", because with an empty table messages could be handled twice."
+	return joinSentences(fact+untilClause(lossUntil(in, loss))+reason, remedy, acceptLoss(in, loss))
 }

@@ -19,8 +19,8 @@ const forgetPurgeAfter = 8 * 24 * time.Hour
 // garbage per transport, and only with traffic, so the records of one transport say nothing about another.
 type purges map[string]*v1alpha1.ForeignPurge
 
-// earliest returns the purge with the lowest age and its transport. The purge is nil if there is none.
-func (p purges) earliest() (transport string, purge *v1alpha1.ForeignPurge) {
+// youngest returns the purge with the lowest age and its transport. The purge is nil if there is none.
+func (p purges) youngest() (transport string, purge *v1alpha1.ForeignPurge) {
 	if len(p) == 0 {
 		return "", nil
 	}
@@ -62,10 +62,10 @@ func confirmPurge(earlier *v1alpha1.ForeignPurge, deleted *v1alpha1.Record, now 
 
 // purgeEnded reports whether a purge no longer applies. oldest is the transport's oldest record, or nil.
 func purgeEnded(in *inputs, purge *v1alpha1.ForeignPurge, oldest *v1alpha1.Record) bool {
-	declaredNow := purge.Age.Duration+clockSlack >= in.ages.lifetime
+	withinDeclaredAge := purge.Age.Duration+clockSlack >= in.ages.lifetime
 	unconfirmed := in.earliest.Sub(purge.SeenAt.Time) > forgetPurgeAfter
 	outlived := oldest != nil && in.clock.Sub(oldest.HandledAt.Time) >= recoveryAge(in, purge)
-	return declaredNow || unconfirmed || outlived
+	return withinDeclaredAge || unconfirmed || outlived
 }
 
 // recoveryAge returns the age that a record must reach to show that a purge has stopped: a quarter more than
@@ -77,7 +77,7 @@ func recoveryAge(in *inputs, purge *v1alpha1.ForeignPurge) time.Duration {
 // foreignPurge warns if another client deletes records before their time, as workers do that still run with
 // an earlier inbox.retention.
 func foreignPurge(in *inputs, purges purges) *v1alpha1.Warning {
-	transport, purge := purges.earliest()
+	transport, purge := purges.youngest()
 	if purge == nil {
 		return nil
 	}

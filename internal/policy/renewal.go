@@ -56,7 +56,7 @@ func planRenewal(spec *v1alpha1.MessagingInboxSpec, renews bool, purges purges) 
 		return RenewalPlan{}
 	}
 	application := spec.Retention.ApplicationPeriod.Duration()
-	if _, purge := purges.earliest(); purge != nil {
+	if _, purge := purges.youngest(); purge != nil {
 		application = min(application, purge.Age.Duration)
 	}
 	rule := leaseRule(spec, application)
@@ -89,6 +89,7 @@ func leaseRule(spec *v1alpha1.MessagingInboxSpec, application time.Duration) lea
 		rule.SnapshotSpacing = redelivery.SnapshotSpacing(transports, margin)
 	}
 	// Scans have no deadline if Symfony never deletes records, or if no scan could be in time.
+	// The latter includes a purge younger than the required retention, which is a critical ForeignPurge.
 	if application != v1alpha1.ApplicationNeverDeletes.Duration() {
 		rule.MaxPause = max(application-*required, 0)
 	}

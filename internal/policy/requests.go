@@ -16,18 +16,36 @@ func RequestID(inbox *v1alpha1.MessagingInbox) string {
 }
 
 // pendingRequest returns the kind of run that is requested and not yet started or refused, or "".
-func pendingRequest(inbox *v1alpha1.MessagingInbox) string {
-	id := RequestID(inbox)
-	if last := inbox.Status.LastRequest; last != nil && last.ID == id {
+func pendingRequest(in *inputs) string {
+	id := RequestID(in.inbox)
+	if last := knownRequest(in); last != nil && last.ID == id {
 		return ""
 	}
+	return requestKind(id)
+}
+
+func requestKind(id string) string {
 	kind, _, _ := strings.Cut(id, "@")
 	return kind
 }
 
+// knownRequest returns the newest request that a Job or the stored status shows, or nil.
+func knownRequest(in *inputs) *v1alpha1.RequestStatus {
+	if cluster := in.facts.Cluster; cluster != nil && cluster.RequestedJob != "" {
+		return &v1alpha1.RequestStatus{ID: RequestID(in.inbox), Job: cluster.RequestedJob}
+	}
+	return in.stored.LastRequest
+}
+
+// IsRequestedDryRun reports whether the stored status shows that a request for a dry run started the Job.
+func IsRequestedDryRun(inbox *v1alpha1.MessagingInbox, job string) bool {
+	request := inbox.Status.LastRequest
+	return startedBy(request, job) && requestKind(request.ID) == v1alpha1.RequestDryRun
+}
+
 // mayStartRequest reports whether a run is requested and permitted.
 func mayStartRequest(in *inputs, may Permissions) bool {
-	switch pendingRequest(in.inbox) {
+	switch pendingRequest(in) {
 	case v1alpha1.RequestPrune:
 		return may.MayDelete
 	case v1alpha1.RequestDryRun:
@@ -39,20 +57,16 @@ func mayStartRequest(in *inputs, may Permissions) bool {
 
 // lastRequest returns the state of the newest request that was started or refused, or nil.
 func lastRequest(in *inputs, gates deletionGates, may Permissions, pruning pruningState) *v1alpha1.RequestStatus {
-	id := RequestID(in.inbox)
-	if cluster := in.facts.Cluster; cluster != nil && cluster.RequestedJob != "" {
-		return &v1alpha1.RequestStatus{ID: id, Job: cluster.RequestedJob}
-	}
 	if cause := requestRefusal(in, gates, may, pruning); cause != "" {
-		return &v1alpha1.RequestStatus{ID: id, Result: string(v1alpha1.RunRefused), Message: cause}
+		return &v1alpha1.RequestStatus{ID: RequestID(in.inbox), Result: string(v1alpha1.RunRefused), Message: cause}
 	}
-	return finishRequest(in.stored.LastRequest, in.jobs.Ended)
+	return finishRequest(knownRequest(in), in.jobs.Ended)
 }
 
 // requestRefusal explains why the pending request is refused. It returns "" if no request is pending, or if
 // its run can start now or later.
 func requestRefusal(in *inputs, gates deletionGates, may Permissions, pruning pruningState) string {
-	kind := pendingRequest(in.inbox)
+	kind := pendingRequest(in)
 	canStart := mayStartRequest(in, may) && in.jobs.StartRejection == ""
 	switch {
 	case kind == "" || canStart:

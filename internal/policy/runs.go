@@ -47,8 +47,9 @@ func recordRuns(stored *v1alpha1.MessagingInboxStatus, cluster *ClusterFacts) v1
 	if jobs.Active != nil {
 		status.ActiveJob = jobs.Active.Job
 	}
+	wasRequested := startedBy(stored.LastRequest, jobs.Stopped) || jobs.Stopped == cluster.RequestedJob
 	switch {
-	case jobs.Stopped != "" && !startedBy(stored.LastRequest, jobs.Stopped):
+	case jobs.Stopped != "" && !wasRequested:
 		status.LastStart = nil // The scheduled run becomes due again.
 	case !jobs.LastStart.IsZero():
 		status.LastStart = wholeSeconds(jobs.LastStart)
@@ -82,22 +83,22 @@ func (r EndedRun) Outcome() (result v1alpha1.RunResult, message string) {
 }
 
 // pruningStatus completes the result of recordRuns.
-func pruningStatus(in *inputs, runs v1alpha1.PruningStatus, may Permissions) *v1alpha1.PruningStatus {
-	runs.BehindSince = behindSince(in.spec, runs)
+func pruningStatus(in *inputs, recorded v1alpha1.PruningStatus, may Permissions) *v1alpha1.PruningStatus {
+	recorded.BehindSince = behindSince(in.spec, recorded)
 	if in.facts.Cluster != nil {
-		runs.NextRun = nextRun(in, may)
+		recorded.NextRun = nextRun(in, may)
 	}
-	return &runs
+	return &recorded
 }
 
 // behindSince returns the end of the first of the last runs that all reported a lasting hold, or nil. The
 // time is stored, so that the alert InboxPruningBehind survives a restart of the manager.
-func behindSince(spec *v1alpha1.MessagingInboxSpec, runs v1alpha1.PruningStatus) *metav1.Time {
+func behindSince(spec *v1alpha1.MessagingInboxSpec, recorded v1alpha1.PruningStatus) *metav1.Time {
 	paused := spec.Suspend || spec.Pruning.Suspend
-	if paused || runs.LastRun == nil || !runs.LastRun.LastingHold {
+	if paused || recorded.LastRun == nil || !recorded.LastRun.LastingHold {
 		return nil
 	}
-	return cmp.Or(runs.BehindSince, &runs.LastRun.CompletedAt)
+	return cmp.Or(recorded.BehindSince, &recorded.LastRun.CompletedAt)
 }
 
 // nextRun returns the next scheduled time, or nil while a run may neither delete nor renew.
@@ -109,23 +110,23 @@ func nextRun(in *inputs, may Permissions) *metav1.Time {
 }
 
 // dueRun returns the requested or scheduled run to start now, or nil. Missed ticks result in one run.
-func dueRun(in *inputs, may Permissions, runs v1alpha1.PruningStatus, renewal *v1alpha1.RenewalStatus) *Run {
-	if in.facts.Cluster == nil || runs.ActiveJob != "" {
+func dueRun(in *inputs, may Permissions, recorded v1alpha1.PruningStatus, renewal *v1alpha1.RenewalStatus) *Run {
+	if in.facts.Cluster == nil || recorded.ActiveJob != "" {
 		return nil // Runs never overlap.
 	}
-	last := lastStart(in, runs)
+	last := lastStart(in, recorded)
 	// A missed deadline causes one run. If that run fails, the schedule applies again.
 	lateRenewal := may.MayRenew && missedDeadline(renewal, in.earliest) && last.Before(renewal.Deadline.Time)
 	// Symfony may delete the record of a waiting message at any moment, so the first renewal does not
 	// wait for a tick.
-	firstRenewal := may.MayRenew && runs.LastStart == nil
+	firstRenewal := may.MayRenew && recorded.LastStart == nil
 	hasWork := may.MayDelete || may.MayRenew
 	tickPassed := hasWork && !Schedule(in.inbox).Next(last).After(in.now)
 	switch {
 	case lateRenewal: // before a request, which may be for a dry run
 		return &Run{}
 	case mayStartRequest(in, may):
-		return &Run{Requested: true, DryRun: pendingRequest(in.inbox) == v1alpha1.RequestDryRun}
+		return &Run{Requested: true, DryRun: pendingRequest(in) == v1alpha1.RequestDryRun}
 	case firstRenewal || tickPassed:
 		return &Run{}
 	default:
@@ -135,8 +136,8 @@ func dueRun(in *inputs, may Permissions, runs v1alpha1.PruningStatus, renewal *v
 
 // lastStart returns when the last run started, or else when the resource was created. A start in the
 // future, caused by a wrong clock, is ignored.
-func lastStart(in *inputs, runs v1alpha1.PruningStatus) time.Time {
-	if last := runs.LastStart; last != nil && !last.After(in.now) {
+func lastStart(in *inputs, recorded v1alpha1.PruningStatus) time.Time {
+	if last := recorded.LastStart; last != nil && !last.After(in.now) {
 		return last.Time
 	}
 	return in.inbox.CreationTimestamp.Time

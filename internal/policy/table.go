@@ -20,11 +20,17 @@ func tableStatus(in *inputs, transports []v1alpha1.TransportStatus) *v1alpha1.Ta
 		table.Rows = sample.Rows
 		table.Bytes = sample.Bytes
 	}
+	hasTransportIndex := records.ends() != nil
 	// Without Symfony's index, the query of the transports skips those that had a record before.
-	if records.ends() != nil && records.TableIsEmpty() {
+	if hasTransportIndex && records.TableIsEmpty() {
 		table.Rows = 0 // PostgreSQL's estimate includes the lease rows.
 	}
-	table.OldestRecord = oldestRecord(transports)
+	// Without the index, the followed records are not updated. The time is then omitted until they are.
+	if records.Sample != nil && !hasTransportIndex {
+		table.OldestRecord = nil
+	} else if hasTransportIndex || table.OldestRecord != nil {
+		table.OldestRecord = oldestRecord(transports)
+	}
 	table.UncoveredTransports = uncoveredTransports(in)
 	return &table
 }

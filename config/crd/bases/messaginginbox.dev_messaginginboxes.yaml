@@ -1630,8 +1630,9 @@ spec:
                     format: date-time
                     type: string
                   rowsDeleted:
-                    description: rowsDeleted is the number of rows that all runs deleted
-                      since the resource was created.
+                    description: |-
+                      rowsDeleted is the number of rows that all runs deleted since the resource was created or its
+                      status was deleted.
                     format: int64
                     type: integer
                 type: object
@@ -1642,7 +1643,8 @@ spec:
                   deadline:
                     description: |-
                       deadline is the time by which the next scan must complete. After it, Symfony's garbage
-                      collection can delete a needed record. It is unset if applicationPeriod is Never.
+                      collection can delete a needed record. It is unset if applicationPeriod is Never. It is also unset
+                      if no scan could be in time, as during a critical ForeignPurge warning.
                     format: date-time
                     type: string
                   lastLateScan:
@@ -1740,7 +1742,9 @@ spec:
                     - steps
                     type: object
                   table:
-                    description: table is the schema-qualified name of the inbox table.
+                    description: |-
+                      table is the schema-qualified name of the inbox table. While the table is missing and
+                      status.loss.tableDropped is true, table and tableID describe the table that had the records.
                     type: string
                   tableID:
                     description: tableID identifies the table within its server. It
@@ -1755,8 +1759,9 @@ spec:
                     format: int64
                     type: integer
                   oldestRecord:
-                    description: oldestRecord is the earliest handled_at of the covered
-                      transports.
+                    description: |-
+                      oldestRecord is the earliest handled_at of the covered transports. It is omitted if the table
+                      lacks Symfony's index on (consumer, handled_at).
                     format: date-time
                     type: string
                   rows:
