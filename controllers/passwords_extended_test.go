@@ -148,7 +148,6 @@ var volatile = []struct {
 	{regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`), "UID"},
 	{regexp.MustCompile(`orders-(prune|migrate)-[a-z0-9-]+`), "JOB"},
 	{regexp.MustCompile(`("[a-zA-Z]*[sS]econds":)[0-9.e-]+`), "${1}NUMBER"},
-	{regexp.MustCompile(`"subject":"[0-9a-f@]+"`), "SUBJECT"}, // includes the OID of the recreated table
 	{regexp.MustCompile(`[0-9]+(\.[0-9]+)?(ms|µs)\b|[0-9]+\.[0-9]+ ?s\b`), "DURATION"},
 	{regexp.MustCompile(`pid \d+`), "pid NUMBER"},
 	{regexp.MustCompile(`sha256:[0-9a-f]+`), "DIGEST"},

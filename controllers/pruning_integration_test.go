@@ -87,6 +87,8 @@ func TestPruning_RestartsOnSpecChange(t *testing.T) {
 
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Retention.Period = periodOf(1000 * time.Hour) })
 	s.step(t)
+	s.mustHaveJobs(t, 0)
+	s.step(t)
 	list := s.jobs(t)
 	if len(list) != 1 || list[0].UID == before.UID || configOf(t, &list[0]).Prune.Retention.Duration != 1000*time.Hour {
 		t.Errorf("the Job of the earlier spec was not replaced: %d Jobs", len(list))

@@ -4,6 +4,7 @@ package controllers
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -156,7 +157,8 @@ func TestRuns_IgnoresStoppedJobInCache(t *testing.T) {
 	t.Parallel()
 	s, stopped := newWithFirstJob(t, "pruning: {schedule: '* * * * *'}")
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Retention.Period = periodOf(1000 * time.Hour) })
-	s.step(t)
+	s.step(t) // stops the Job
+	s.step(t) // starts its successor
 	successor := s.mustHaveJobs(t, 1)[0]
 	s.Client = staleJobCache{Client: kube, jobs: []batchv1.Job{*stopped}}
 	s.step(t)
@@ -169,8 +171,7 @@ func TestRuns_AdoptsJobMissingFromStatus(t *testing.T) {
 	for name, reader := range map[string]client.Client{"cached": kube, "not cached": staleJobCache{Client: kube}} {
 		t.Run(name, func(t *testing.T) {
 			s, job := newWithFirstJob(t, "pruning: {schedule: '@hourly'}")
-			s.inbox.Status = v1alpha1.MessagingInboxStatus{}
-			must.Succeed(t, kube.Status().Update(t.Context(), s.inbox))
+			s.deleteStatus(t)
 			s.Client = reader
 			_, err := s.reconcile(t)
 			must.Succeed(t, client.IgnoreAlreadyExists(err))
@@ -182,14 +183,111 @@ func TestRuns_AdoptsJobMissingFromStatus(t *testing.T) {
 	}
 }
 
+func (s *harness) deleteStatus(t *testing.T) {
+	t.Helper()
+	must.Succeed(t, s.editStatus(t, "null"))
+	must.Equal(t, get(t, s.inbox).Status.Pruning, nil, "status.pruning")
+}
+
+// olderResources adds two years to the age of each resource.
+type olderResources struct{ client.Reader }
+
+func (r olderResources) Get(ctx context.Context, key client.ObjectKey, object client.Object, options ...client.GetOption) error {
+	err := r.Reader.Get(ctx, key, object, options...)
+	if inbox, ok := object.(*v1alpha1.MessagingInbox); ok {
+		inbox.CreationTimestamp.Time = inbox.CreationTimestamp.AddDate(-2, 0, 0)
+	}
+	return err
+}
+
+// newWithMissedTick creates a resource that has missed a tick and has no further one during the test. Its
+// clock agrees with the API server's, which dates the Jobs.
+func newWithMissedTick(t *testing.T) *harness {
+	t.Helper()
+	s := newHarness(t, noTickSpec)
+	s.now = time.Now().Add(waitTimeout)
+	s.Live = olderResources{kube}
+	return s
+}
+
+func TestRuns_DeletedStatusStartsNoSecondJob(t *testing.T) {
+	t.Parallel()
+	s := newWithMissedTick(t)
+	s.step(t)
+	job := &s.mustHaveJobs(t, 1)[0]
+
+	s.deleteStatus(t)
+	s.step(t)
+	s.mustHaveJobs(t, 1)
+	must.Equal(t, s.inbox.Status.Pruning.ActiveJob, job.Name, "the active Job")
+	s.finishJob(t, job, 0, &pruner.Report{Result: pruner.ResultDone, RowsDeleted: 42})
+	s.step(t)
+	s.mustHaveOneRun(t, job, 42)
+
+	s.deleteStatus(t)
+	s.step(t)
+	s.mustHaveOneRun(t, job, 42)
+	s.mustBeSafe(t)
+	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
+
+	s.advance(t, 366*24*time.Hour)
+	s.mustHaveJobs(t, 2)
+}
+
+// mustHaveOneRun asserts that job is the only Job, and that its result is counted once.
+func (s *harness) mustHaveOneRun(t *testing.T, job *batchv1.Job, rowsDeleted int64) {
+	t.Helper()
+	s.step(t)
+	must.Equal(t, s.mustHaveJobs(t, 1)[0].UID, job.UID, "the Job")
+	must.Equal(t, s.inbox.Status.Pruning.LastRun.Job, job.Name, "the last run")
+	must.Equal(t, s.inbox.Status.Pruning.RowsDeleted, rowsDeleted, "rowsDeleted")
+}
+
+// failingStatus is a client whose status patches fail.
+type failingStatus struct{ client.Client }
+
+func (failingStatus) Status() client.SubResourceWriter { return failingPatches{} }
+
+type failingPatches struct{ client.SubResourceWriter }
+
+func (failingPatches) Patch(context.Context, client.Object, client.Patch, ...client.SubResourcePatchOption) error {
+	return errors.New("etcd is unavailable")
+}
+
+// stepWithoutStatus reconciles once, and fails to write the status.
+func (s *harness) stepWithoutStatus(t *testing.T) {
+	t.Helper()
+	s.Client = failingStatus{kube}
+	must.Get(s.reconcile(t)).Fails(t, "etcd is unavailable")
+	s.Client = kube
+}
+
+func TestRuns_CountedOnceDespiteFailedStatusWrites(t *testing.T) {
+	t.Parallel()
+	for name, afterStart := range map[string]func(*harness, *testing.T){
+		"a write succeeds during the run":  func(s *harness, t *testing.T) { s.step(t) },
+		"no write succeeds during the run": (*harness).stepWithoutStatus,
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newWithMissedTick(t)
+			s.stepWithoutStatus(t)
+			job := &s.mustHaveJobs(t, 1)[0]
+			afterStart(s, t)
+			s.finishJob(t, job, 0, &pruner.Report{Result: pruner.ResultDone, RowsDeleted: 42})
+			s.stepWithoutStatus(t)
+			s.step(t)
+			s.mustHaveOneRun(t, job, 42)
+		})
+	}
+}
+
 func TestRuns_AdoptsEachJobWithItsOwnReport(t *testing.T) {
 	t.Parallel()
 	s, job := newWithFirstJob(t, "pruning: {schedule: '@hourly'}")
 	s.finishJob(t, job, 0, &pruner.Report{Result: pruner.ResultDone, RowsDeleted: 40})
 	s.advance(t, time.Hour)
 	s.finishJob(t, activeJob(t, s.jobs(t)), 0, &pruner.Report{Result: pruner.ResultDone, RowsDeleted: 2})
-	s.inbox.Status = v1alpha1.MessagingInboxStatus{}
-	must.Succeed(t, kube.Status().Update(t.Context(), s.inbox))
+	s.deleteStatus(t)
 	s.step(t)
 	must.Equal(t, s.inbox.Status.Pruning.RowsDeleted, 42)
 	must.Equal(t, s.inbox.Status.Pruning.LastRun.RowsDeleted, 2)

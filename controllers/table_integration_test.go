@@ -3,6 +3,7 @@
 package controllers
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"testing"
@@ -124,6 +125,36 @@ func TestTable_IdleCausesNoWrites(t *testing.T) {
 		t.Errorf("the status was written %d times although nothing changed:\n%+v\n%+v", writes.count, table,
 			s.inbox.Status.Table)
 	}
+	orders := s.inbox.Status.Transports[0]
+	must.Equal(t, orders.Oldest.ID, "x", "the followed record, whose time has a fraction of a second")
+}
+
+func TestMetrics_CountDuplicatesAndDeadRows(t *testing.T) {
+	t.Parallel()
+	const aborted, dead = "messaginginbox_duplicates_and_rollbacks_total", "messaginginbox_table_dead_rows"
+	s := newReconciled(t, noTickSpec)
+	s.Metrics = &metrics.Collector{}
+	sample := func() map[string]float64 {
+		s.flushStatistics(t)
+		s.step(t)
+		return scrape(t, s.Metrics)
+	}
+	const rollBackThree = "BEGIN; INSERT INTO messenger_inbox SELECT 'orders', 'r' || n, now() FROM generate_series(1, 3) n; ROLLBACK"
+	pgtest.ExecuteAt(t, s.target(t), hourlyRecords, rollBackThree)
+	values := sample()
+	must.Equal(t, values[aborted], 3, "after three rollbacks")
+	must.Equal(t, values[dead], 3, "after three rollbacks")
+
+	_, err := pgtest.Connect(t, s.target(t)).Exec(t.Context(), "INSERT INTO messenger_inbox VALUES ('orders', '1', now())")
+	must.Contain(t, fmt.Sprint(err), "duplicate key")
+	pgtest.ExecuteAt(t, s.target(t), "DELETE FROM messenger_inbox WHERE message_id IN ('329', '330')")
+	values = sample()
+	must.Equal(t, values[aborted], 4, "after a duplicate and two deletions")
+	must.Equal(t, values[dead], 6, "after a duplicate and two deletions")
+
+	s.restart(t)
+	s.Metrics = &metrics.Collector{}
+	must.Equal(t, sample()[aborted], 0, "after a restart")
 }
 
 func TestMetrics_FollowResourceLifecycle(t *testing.T) {

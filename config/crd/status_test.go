@@ -16,7 +16,7 @@ func TestStatus_StaysSmall(t *testing.T) {
 	n := leafFields(definition.Spec.Versions[0].Schema.OpenAPIV3Schema.Properties["status"])
 	t.Logf("the status has %d leaf fields", n)
 	if n > limit {
-		t.Errorf("the limit is %d: put telemetry into metrics and private state into status.workingState", limit)
+		t.Errorf("the limit is %d: put telemetry into metrics", limit)
 	}
 }
 
