@@ -126,7 +126,7 @@ func (s *harness) installJobWebhook(t *testing.T, respond func(http.ResponseWrit
 
 func TestJob_ReportsInvalidPodSettings(t *testing.T) {
 	t.Parallel()
-	s := newHarness(t, "pruning: {schedule: '* * * * *', job: {podLabels: {team: 'a b'}}}")
+	s := newHarness(t, "pruning: {schedule: '* * * * *'}\n  job: {podLabels: {team: 'a b'}}")
 	s.mustRefuse(t, `Invalid value: "a b"`)
 	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonRunNotStarted, "was rejected")
 

@@ -72,7 +72,7 @@ func TestSharedTable_ShorterPeriodIsForeignPurge(t *testing.T) {
 		short.mustPruneAfter(t, period)
 		long.step(t)
 	}
-	must.Equal(t, long.mustWarn(t, v1alpha1.ReasonForeignPurge, "should last 720h").Critical, false, "critical")
+	must.Equal(t, long.mustWarn(t, v1alpha1.ReasonForeignPurge, "should last 30d").Critical, false, "critical")
 	short.mustBeSafe(t)
 }
 
@@ -96,8 +96,8 @@ func TestSharedTable_ReportsOtherTransportsAsUndeclared(t *testing.T) {
 	mail.mustHaveCoverage(t, metav1.ConditionFalse, v1alpha1.ReasonUncoveredRecords, `"orders"`)
 }
 
-// Runs for mail never delete records of orders, so their cutoff cannot explain the loss.
-func TestSharedTable_DetectsLossDespitePeerPruning(t *testing.T) {
+// Runs for mail never delete records of orders, so their cutoff cannot explain the deletion.
+func TestSharedTable_DetectsPurgeDespitePeerPruning(t *testing.T) {
 	t.Parallel()
 	orders := newHarness(t,
 		"retention: {period: 720h, applicationPeriod: 720h}\n"+
@@ -122,5 +122,5 @@ func TestSharedTable_DetectsLossDespitePeerPruning(t *testing.T) {
 	pgtest.ExecuteAt(t, orders.target(t),
 		"DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '50 hours'")
 	orders.advance(t, 5*time.Minute)
-	orders.mustHaveLost(t)
+	orders.mustWarn(t, v1alpha1.ReasonForeignPurge, `"orders"`)
 }

@@ -136,7 +136,8 @@ func TestPodStart_ReplacesRunOnNewImage(t *testing.T) {
 	}
 
 	s.JobTemplate.Image = "localhost/inbox:fixed"
-	s.step(t)
+	s.step(t) // stops the Job
+	s.step(t) // starts its successor
 	list := s.jobs(t)
 	if len(list) != 1 || list[0].UID == first.UID || list[0].Spec.Template.Spec.Containers[0].Image != "localhost/inbox:fixed" {
 		t.Fatalf("the Job with the old image was not replaced: %d Jobs", len(list))

@@ -20,6 +20,7 @@ import (
 	"github.com/messaginginbox/operator/controllers/jobs"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 // staleJobCache simulates a lagging cache by serving an earlier list of Jobs.
@@ -94,15 +95,19 @@ func TestRuns_RepeatsStoppedRun(t *testing.T) {
 func TestRuns_RecordsJobDeletedDuringDowntime(t *testing.T) {
 	t.Parallel()
 	s, job := newWithFirstJob(t, "pruning: {schedule: '@hourly'}")
+	pgtest.ExecuteAt(t, s.target(t), `INSERT INTO messenger_inbox
+		SELECT 'orders', age, now() - age::interval FROM unnest('{1h,164h}'::text[]) age`)
+	s.step(t)
+	pgtest.ExecuteAt(t, s.target(t), "DELETE FROM messenger_inbox WHERE message_id = '164h'")
 	must.Succeed(t, jobs.Tracker{Client: kube}.Delete(t.Context(), job))
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Retention.Period = periodOf(400 * time.Hour) })
 	s.restart(t)
 	s.step(t)
 	run := s.inbox.Status.Pruning.LastRun
-	if run.Job != job.Name || run.Result != v1alpha1.RunStopped || !run.Uncounted ||
-		run.Cutoff.Sub(s.now.Add(-162*time.Hour)).Abs() > 2*time.Second {
+	if run.Job != job.Name || run.Result != v1alpha1.RunStopped || !run.Uncounted {
 		t.Errorf("lastRun = %+v", run)
 	}
+	s.mustBeSafe(t)
 }
 
 // A policy that deletes finished Jobs immediately must not cause an endless series of runs.

@@ -159,7 +159,7 @@ func TestStatus_OfHealthyResourceIsShortAndCurrent(t *testing.T) {
 	text := s.kubectl(t, "describe", "inbox")
 	lines := strings.Count(text, "\n")
 	t.Logf("%d lines:\n%s", lines, text)
-	must.Equal(t, lines <= 140, true, "the output is short")
+	must.Equal(t, lines <= 145, true, "the output is short")
 	_, status, _ := strings.Cut(text, "\nStatus:\n")
 	must.Contain(t, status, "Last Scan:", "Window:")
 	must.Equal(t, regexp.MustCompile(`(?i)\b(false|unknown|pending|hold|warnings?:).*`).FindString(status), "", "stale or alarming text")

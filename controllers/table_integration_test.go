@@ -63,6 +63,7 @@ func mustDetectPurge(t *testing.T, s *harness) {
 	t.Helper()
 	target := s.target(t)
 	pgtest.ExecuteAt(t, target, hourlyRecords)
+	s.now = time.Now()
 	s.stepUntil(t, func() bool { return s.inbox.Status.Table.Rows == 331 })
 	s.mustBeSafe(t)
 
@@ -72,7 +73,9 @@ func mustDetectPurge(t *testing.T, s *harness) {
 	pgtest.ExecuteAt(t, target,
 		"DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '167 hours'")
 	s.step(t)
-	s.mustWarn(t, v1alpha1.ReasonForeignPurge, "should last 336h", "after 167h or less", "applicationPeriod")
+	s.mustWarn(t, v1alpha1.ReasonForeignPurge, "should last 14d", "applicationPeriod")
+	age := s.inbox.Status.Transports[0].ForeignPurge.Age
+	must.Equal(t, age.Round(time.Hour), 167*time.Hour, "the age of the purge")
 	s.mustBe(t, v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
 
 	s.now = s.now.Add(10 * time.Minute)
