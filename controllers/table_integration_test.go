@@ -63,7 +63,7 @@ func mustDetectPurge(t *testing.T, s *harness) {
 	t.Helper()
 	target := s.target(t)
 	pgtest.ExecuteAt(t, target, hourlyRecords)
-	s.now = time.Now()
+	s.now = time.Now().Add(-time.Minute) // behind the clock of the client that deletes
 	s.stepUntil(t, func() bool { return s.inbox.Status.Table.Rows == 331 })
 	s.mustBeSafe(t)
 
