@@ -59,6 +59,18 @@ func TestShow_PrintsEachWarningOnce(t *testing.T) {
 	compare(t, "warnings", Show(inbox, Options{Now: now}))
 }
 
+func TestShow_GivesAgeOfLastRecordFromOneHour(t *testing.T) {
+	for age, want := range map[time.Duration]string{
+		-time.Minute:            "within 1h",
+		time.Hour - time.Second: "within 1h",
+		time.Hour:               "1h ago",
+	} {
+		inbox := read(t)
+		inbox.Status.Transports[0].LastRecord = new(metav1.NewTime(now.Add(-age)))
+		must.Contain(t, Show(inbox, Options{Now: now}), "4d2h46m43s  "+want+"\n")
+	}
+}
+
 func TestShow_WideAddsHealthyMessages(t *testing.T) {
 	must.Contain(t, Show(read(t), Options{Now: now, Wide: true}), "RetentionSafe: The retention is sufficient.")
 }

@@ -13,8 +13,9 @@ import (
 
 func TestSample_ReadsBoundedPages(t *testing.T) {
 	t.Parallel()
-	w := watch(t, table)
-	query := CanaryQuery{Now: time.Now(), Protected: 72 * time.Hour, Transports: []string{"orders", "mail", "payments"}}
+	// The planner could scan an additional index on the time for a transport without records.
+	w := watch(t, table+"; CREATE INDEX ON messenger_inbox (handled_at)")
+	transports := []string{"orders", "mail", "payments", "unused"}
 	pagesOf := func(records int) int64 {
 		w.session(func(run func(string, ...any)) {
 			run("TRUNCATE messenger_inbox")
@@ -23,16 +24,15 @@ func TestSample_ReadsBoundedPages(t *testing.T) {
 						now() - n * interval '90 hours' / %[1]d FROM generate_series(1, %[1]d) n`, records))
 			run("VACUUM ANALYZE messenger_inbox")
 		})
-		query.Earlier = must.Get(CheckCanaries(t.Context(), w.operator, contract, w.observed(), query)).Or(t).Next
-		query.Earlier[0].ID = "missing"
+		now := time.Now()
+		followed := follow(w.ends(now, unseen(transports...)))
+		followed[0].Recent.ID = "missing"
 		pgtest.FlushStatistics(t, w.operator)
 		before := pgtest.Value[int64](t, w.operator, pagesRead)
-		must.Get(ReadAges(t.Context(), w.operator, contract, w.observed(), query.Transports)).Or(t)
-		must.Get(ReadTransports(t.Context(), w.operator, contract, w.observed(), Names{Covered: query.Transports})).Or(t)
-		if check := must.Get(CheckCanaries(t.Context(), w.operator, contract, w.observed(),
-			query)).Or(t); len(check.Checked) != maxCanaries || len(check.Next) != maxCanaries {
-			t.Fatalf("%d records were searched, %d chosen", len(check.Checked), len(check.Next))
-		}
+		must.Get(ReadTransports(t.Context(), w.operator, contract, w.observed(), Names{Covered: transports})).Or(t)
+		ends := w.ends(now, followed)
+		must.Equal(t, ends["orders"].HasRecent, true, "the record of orders is found")
+		must.Equal(t, ends["mail"].HasRecent, false, "the missing record is found")
 		pgtest.FlushStatistics(t, w.operator)
 		return pgtest.Value[int64](t, w.operator, pagesRead) - before
 	}

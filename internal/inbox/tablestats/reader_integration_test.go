@@ -22,11 +22,9 @@ func BenchmarkSample(b *testing.B) {
 		"INSERT INTO messenger_inbox SELECT 'orders', md5(n::text), now() - n * interval '1 second' FROM "+
 			"generate_series(1, 500000) n", "ANALYZE messenger_inbox")
 	observed := must.Get(dbschema.Inspect(b.Context(), conn, contract)).Or(b)
-	query := CanaryQuery{Now: time.Now(), Protected: 120 * time.Hour, Transports: []string{"orders"}}
+	followed := []Followed{{Transport: "orders"}}
 	for b.Loop() {
-		check := must.Get(CheckCanaries(b.Context(), conn, contract, observed, query)).Or(b)
-		query.Earlier = check.Next
-		must.Get(ReadAges(b.Context(), conn, contract, observed, query.Transports)).Or(b)
+		followed = follow(must.Get(ReadEnds(b.Context(), conn, contract, observed, followed, time.Now())).Or(b))
 		must.Get(ReadCounters(b.Context(), conn, contract, observed)).Or(b)
 	}
 }

@@ -5,14 +5,11 @@ package tablestats
 import (
 	"os"
 	"reflect"
-	"strings"
 	"testing"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/support/wait"
@@ -29,12 +26,11 @@ const table = `CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, mes
 	handled_at timestamp(0) NOT NULL, PRIMARY KEY (consumer, message_id)) WITH (autovacuum_enabled = off);
 	CREATE INDEX ON messenger_inbox (consumer, handled_at)`
 
-// watched is a table with its sample history.
+// watched is a table with the operator's connection to it.
 type watched struct {
 	t        *testing.T
 	url      string
 	operator *pgx.Conn
-	history  *lossdetect.History
 }
 
 func watch(t *testing.T, statements string) *watched {
@@ -42,7 +38,6 @@ func watch(t *testing.T, statements string) *watched {
 	w := &watched{t: t, url: pgtest.Shared(t).NewDatabase(t)}
 	w.operator = w.connect()
 	w.session(func(run func(string, ...any)) { run(statements) })
-	w.sample()
 	return w
 }
 
@@ -72,7 +67,7 @@ func (w *watched) gone(pid uint32) {
 	pgtest.AwaitStatistics(w.t)
 }
 
-func (w *watched) counters() lossdetect.Counters {
+func (w *watched) counters() Counters {
 	w.t.Helper()
 	return must.Get(ReadCounters(w.t.Context(), w.operator, contract, w.observed())).Or(w.t)
 }
@@ -80,21 +75,6 @@ func (w *watched) counters() lossdetect.Counters {
 func (w *watched) observed() dbschema.Observed {
 	w.t.Helper()
 	return must.Get(dbschema.Inspect(w.t.Context(), w.operator, contract)).Or(w.t)
-}
-
-// sample adds a sample to the history.
-func (w *watched) sample() *lossdetect.History {
-	w.t.Helper()
-	ages := must.Get(ReadAges(w.t.Context(), w.operator, contract, w.observed(), declared)).Or(w.t)
-	var query CanaryQuery
-	if w.history != nil {
-		query.Oldest = w.history.OldestRecords
-	}
-	check := must.Get(CheckCanaries(w.t.Context(), w.operator, contract, w.observed(), query)).Or(w.t)
-	w.history = lossdetect.Advance(w.history, lossdetect.Sample{
-		Counters: w.counters(), Ages: ages, Covered: declared, Check: check, PruningIdle: true, Retention: 14 * day, CanaryMaxAge: 14 * day,
-	})
-	return w.history
 }
 
 func TestReadCounters_EstimatesRowsAfterCrash(t *testing.T) {
@@ -119,38 +99,6 @@ func TestReadCounters_EstimatesRowsAfterCrash(t *testing.T) {
 		counters := w.counters()
 		must.Equal(t, counters.Rows, step.rows, "rows after "+step.statement)
 		must.Equal(t, counters.Live, step.live, "live after "+step.statement)
-	}
-}
-
-func TestAdvance_DetectsEarlyPurgeOnRealTable(t *testing.T) {
-	w := watch(t,
-		table+"; INSERT INTO messenger_inbox SELECT 'orders', n::text, now() AT TIME ZONE 'utc' - n * interval '1 "+
-			"hour' + interval '1 minute' FROM generate_series(0, 400) n")
-	w.session(func(run func(string, ...any)) {
-		run("DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '14 days'")
-	})
-	history := w.sample()
-	if history.EarlyPurge != nil {
-		t.Errorf("after the operator's own run: vanished %+v", history.EarlyPurge)
-	}
-	w.session(func(run func(string, ...any)) {
-		run("DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '7 days'")
-	})
-	history = w.sample()
-	if history.EarlyPurge != nil {
-		t.Errorf("records at the very end of their retention are no finding: %+v", history.EarlyPurge)
-	}
-	w.session(func(run func(string, ...any)) {
-		run("DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '3 days'")
-	})
-	history = w.sample()
-	if history.EarlyPurge == nil || history.EarlyPurge.Age < 7*day-2*time.Hour || history.EarlyPurge.Age > 7*day+time.Hour {
-		t.Errorf("vanished = %+v, want records of a week", history.EarlyPurge)
-	}
-	w.session(func(run func(string, ...any)) { run("TRUNCATE messenger_inbox") })
-	history = w.sample()
-	if history.EarlyPurge == nil || history.EarlyPurge.Age < 7*day-2*time.Hour {
-		t.Errorf("after TRUNCATE vanished = %+v, want the earlier finding", history.EarlyPurge)
 	}
 }
 
@@ -182,58 +130,17 @@ func TestCounters_SumPartitions(t *testing.T) {
 		CREATE INDEX ON messenger_inbox (consumer, handled_at);
 		CREATE TABLE part_0 PARTITION OF messenger_inbox FOR VALUES WITH (MODULUS 2, REMAINDER 0) WITH (autovacuum_enabled = off);
 		CREATE TABLE part_1 PARTITION OF messenger_inbox FOR VALUES WITH (MODULUS 2, REMAINDER 1) WITH (autovacuum_enabled = off)`)
+	before := w.counters()
 	w.session(func(run func(string, ...any)) {
 		run("INSERT INTO messenger_inbox SELECT 'orders', n::text, now() FROM generate_series(1, 1000) n")
 		for n := range 100 {
 			run("INSERT INTO messenger_inbox VALUES ('orders', $1::text, now())", n+1)
 		}
 	})
-	history := w.sample()
-	if history.Last.Inserted != 1100 || history.Last.Live != 1000 || history.DuplicatesAndRollbacks != 100 {
-		t.Errorf("inserted %d, live %d, skips %d", history.Last.Inserted, history.Last.Live, history.DuplicatesAndRollbacks)
-	}
-}
-
-func TestReadAges_RequiresUsableIndex(t *testing.T) {
-	const (
-		keyed = `CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL,
-			handled_at timestamptz NOT NULL, PRIMARY KEY (consumer, message_id)); `
-		one   = `INSERT INTO messenger_inbox VALUES ('orders', '1', now()); `
-		never = `INSERT INTO messenger_inbox VALUES ('mail', '1', '-infinity'); `
-		many  = `INSERT INTO messenger_inbox SELECT 't' || n, '1', now() FROM generate_series(1, 1000) n; `
-	)
-	byTime, ofEach := `CREATE INDEX ON messenger_inbox (handled_at); `, `CREATE INDEX ON messenger_inbox (consumer, handled_at); `
-	for name, test := range map[string]struct {
-		statements    string
-		known, checks bool
-	}{
-		"no index":                               {keyed + one, false, false},
-		"an index on the time":                   {keyed + one + byTime, false, false},
-		"Symfony's index":                        {keyed + one + ofEach, true, true},
-		"Symfony's index, a record at -infinity": {keyed + one + ofEach + never, false, true},
-		"a record after the year 9999": {
-			keyed + one + ofEach + `INSERT INTO messenger_inbox VALUES ('mail', '1', '20000-01-01')`, false, true,
-		},
-		"Symfony's index, a record of no transport": {
-			strings.NewReplacer(" NOT NULL", "", "PRIMARY KEY", "UNIQUE").Replace(keyed) + one + ofEach +
-				`INSERT INTO messenger_inbox VALUES (NULL, '1', now())`, true, true,
-		},
-		"Symfony's index, a thousand transports": {keyed + one + ofEach + many, false, true},
-		"Symfony's index, nearly as many transports": {
-			keyed + ofEach + many + `DELETE FROM messenger_inbox WHERE consumer = 't1'`, true, true,
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			w := watch(t, test.statements)
-			ages := must.Get(ReadAges(t.Context(), w.operator, contract, w.observed(), declared)).Or(t)
-			if ages.Known != test.known || (ages.Oldest != nil) != test.known {
-				t.Errorf("ages = %+v, want them known: %t", ages, test.known)
-			}
-			query := CanaryQuery{Now: time.Now(), Protected: time.Hour, Transports: []string{"orders"}}
-			must.Equal(t, must.Get(CheckCanaries(t.Context(), w.operator, contract, w.observed(), query)).Or(t).Known,
-				test.checks, "canaries checked")
-		})
-	}
+	after := w.counters()
+	must.Equal(t, after.Inserted, 1100, "inserted")
+	must.Equal(t, after.Live, 1000, "live")
+	must.Equal(t, after.AbortedInsertsSince(before), 100, "aborted")
 }
 
 func TestCounters_MatchForReadOnlyRole(t *testing.T) {

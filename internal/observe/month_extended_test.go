@@ -1,6 +1,6 @@
 //go:build integration && extended
 
-package tablestats
+package observe
 
 import (
 	"fmt"
@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
+	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/support/wait"
@@ -19,8 +19,6 @@ type month struct {
 	*steadyTable
 	random *rand.Rand
 	server *pgtest.Server
-	// checked is the total number of canaries checked, and fewest the minimum per sample.
-	checked, fewest int
 }
 
 const (
@@ -30,13 +28,12 @@ const (
 	applicationPurge = 150 * time.Hour
 )
 
-func TestAdvance_NoFalseAlarmInSimulatedMonth(t *testing.T) {
+func TestSample_NoFalseAlarmInSimulatedMonth(t *testing.T) {
 	t.Parallel()
 	newMonth(t, 20_260_302, naiveShape).mustLoseNothing()
 }
 
 func (m *month) mustLoseNothing() {
-	t := m.t
 	begin := m.now
 	// Each event runs at the first step at which it is due.
 	events := []struct {
@@ -44,12 +41,12 @@ func (m *month) mustLoseNothing() {
 		name         string
 		happen       func()
 	}{
-		{24 * time.Hour, 3 * time.Hour, "the operator prunes", m.prune},
+		{24 * time.Hour, 3 * time.Hour, "the operator prunes", func() { m.deleteOlderThan(steadyPeriod) }},
 		{24 * time.Hour, 4 * time.Hour, "the application purges as declared", func() {
-			m.run("DELETE FROM messenger_inbox WHERE handled_at < " + m.literal(m.now.Add(-applicationPurge)))
+			m.deleteOlderThan(applicationPurge)
 		}},
 		{97 * time.Hour, 11 * time.Hour, "manual inbox prune", func() {
-			m.run("DELETE FROM messenger_inbox WHERE handled_at < " + m.literal(m.now.Add(-applicationPurge)))
+			m.deleteOlderThan(applicationPurge)
 		}},
 		{3 * time.Hour, 2 * time.Hour, "a consumer renews records", m.renew},
 		{150 * time.Hour, 20 * time.Hour, "VACUUM FULL", func() { m.run("VACUUM FULL messenger_inbox") }},
@@ -58,7 +55,6 @@ func (m *month) mustLoseNothing() {
 		{170 * time.Hour, 75 * time.Hour, "the table is swapped for its copy, as by pg_repack", m.swap},
 		{130 * time.Hour, 50 * time.Hour, "the statistics are reset", func() { m.run("SELECT pg_stat_reset()") }},
 		{48 * time.Hour, 30 * time.Hour, "VACUUM ANALYZE", func() { m.run("VACUUM ANALYZE messenger_inbox") }},
-		{37 * time.Hour, 9 * time.Hour, "the manager restarts", m.restart},
 		{260 * time.Hour, 130 * time.Hour, "a failover to an asynchronous replica", m.failover},
 		{301 * time.Hour, 160 * time.Hour, "ten thousand messages in one second", m.burst},
 	}
@@ -71,18 +67,10 @@ func (m *month) mustLoseNothing() {
 				h.happen()
 			}
 		}
-		if m.watch(); m.history.Lost != nil || m.history.EarlyPurge != nil {
-			t.Fatalf("after %s: a false alarm: lost %+v, vanished %+v", m.now.Sub(begin), m.history.Lost, m.history.EarlyPurge)
-		}
-	}
-	t.Logf("%d canaries checked, at least %d per sample", m.checked, m.fewest)
-	if m.fewest < maxCanaries/2 {
-		t.Errorf("only %d canaries were checked in one sample", m.fewest)
+		m.watch()
 	}
 	m.run("DELETE FROM messenger_inbox WHERE handled_at > " + m.literal(m.now.Add(-3*time.Hour)))
-	if m.watch(); m.history.Lost == nil {
-		t.Error("and then a real loss was not found")
-	}
+	m.mustFind(v1alpha1.ReasonRecordsLost)
 }
 
 // due reports whether first + n*every lies in (after, until] for some n.
@@ -94,14 +82,14 @@ func newMonth(t *testing.T, seed uint64, shape string) *month {
 	t.Helper()
 	server := must.Get(pgtest.Start(t.Context(), pgtest.Options{})).Or(t)
 	t.Logf("seed %d", seed)
-	m := &month{random: rand.New(rand.NewPCG(seed, 0)), server: server, fewest: maxCanaries}
+	m := &month{random: rand.New(rand.NewPCG(seed, 0)), server: server}
 	t.Cleanup(func() { _ = m.server.Stop() })
-	m.steadyTable = &steadyTable{t: t, contract: contract, now: time.Date(2026, 3, 2, 0, 0, 0, 0, time.UTC),
-		window: steadyWindow, period: applicationPurge, transports: declared}
+	m.steadyTable = &steadyTable{t: t, now: time.Date(2026, 3, 2, 0, 0, 0, 0, time.UTC), inbox: newInbox(t)}
+	m.inbox.Spec.Retention.ApplicationPeriod = v1alpha1.ApplicationPeriod(fmt.Sprintf("%.0fh", applicationPurge.Hours()))
 	m.connect()
 	m.run(fmt.Sprintf(shape, "messenger_inbox"))
 	m.fill(m.now.Add(-steadyPeriod))
-	m.sample()
+	m.watch()
 	return m
 }
 
@@ -111,12 +99,15 @@ func (m *month) connect() {
 	m.run("SET timezone = 'UTC'")
 }
 
-// watch takes a sample and counts the canaries checked.
+// watch takes a sample, which must cause no warning and must follow both ends of each transport.
 func (m *month) watch() {
 	m.t.Helper()
-	asked := len(m.history.Canaries)
-	m.sample()
-	m.checked, m.fewest = m.checked+asked, min(m.fewest, asked)
+	m.mustFindNothing()
+	for _, transport := range m.inbox.Status.Transports {
+		if transport.Oldest == nil || transport.Recent == nil {
+			m.t.Fatalf("at %s, a record is not followed: %+v", m.now, transport)
+		}
+	}
 }
 
 // traffic inserts one step's records: more in the daytime, and no records on Sundays.
@@ -133,12 +124,6 @@ func (m *month) traffic() {
 		instants = append(instants, m.now.Add(time.Duration(m.random.Int64N(int64(monthStep)))))
 	}
 	m.handle(instants...)
-}
-
-func (m *month) prune() {
-	cutoff := m.now.Add(-steadyPeriod)
-	m.run("DELETE FROM messenger_inbox WHERE handled_at < " + m.literal(cutoff))
-	m.cutoff = lossdetect.Cutoff{Before: cutoff, Transports: declared}
 }
 
 // renew sets some records of all ages to the current time, like ON CONFLICT DO UPDATE in a
@@ -174,7 +159,7 @@ func (m *month) failover() {
 		m.handle(m.now)
 		m.now = m.now.Add(time.Minute)
 	}
-	m.watch() // picks canaries that the replica lacks
+	m.watch() // must not follow a record that the replica lacks
 	_ = m.conn.Close(m.t.Context())
 	must.Succeed(m.t, m.server.Stop())
 	pgtest.Execute(m.t, standby, "SELECT pg_promote()")
