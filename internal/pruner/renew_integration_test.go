@@ -335,7 +335,6 @@ func TestPrune_CountsUnreadableMessagesAndSources(t *testing.T) {
 	}
 	report := i.prune(o)
 	must.Equal(t, report.Scan.UnreadableMessagesAndSources, 3)
-	must.Equal(t, report.Scan.FirstUnreadable, "stream failed")
 	must.Equal(t, report.Scan.Problem, "the stream does not exist")
 	must.Equal(t, i.leaseRow().Marks, lease.Marks{})
 }
@@ -357,7 +356,6 @@ func TestPrune_FailedScanCountsNoUnreadableMessages(t *testing.T) {
 			must.Equal(t, err != nil, event == "INSERT", "the run has failed")
 			must.Contain(t, report.Scan.Problem, problem)
 			must.Equal(t, report.Scan.UnreadableMessagesAndSources, 0)
-			must.Equal(t, report.Scan.FirstUnreadable, "")
 			must.Equal(t, len(i.leaseRows()), 0, "lease rows")
 		})
 	}

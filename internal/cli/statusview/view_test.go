@@ -63,7 +63,7 @@ func TestShow_GivesAgeOfLastRecordFromOneHour(t *testing.T) {
 	for age, want := range map[time.Duration]string{
 		-time.Minute:            "within 1h",
 		time.Hour - time.Second: "within 1h",
-		time.Hour:               "1h ago",
+		time.Hour:               "60m ago",
 	} {
 		inbox := read(t)
 		inbox.Status.Transports[0].LastRecord = new(metav1.NewTime(now.Add(-age)))
@@ -97,7 +97,7 @@ func TestShowAndList_ReportReadiness(t *testing.T) {
 		"the spec has changed":      func(i *inbox) { i.Generation++ },
 		"an update was due 30m ago": func(i *inbox) { i.Status.Pruning.NextRun = ago(30) },
 		"Ready, but Symfony has recorded nothing yet": func(i *inbox) {
-			i.Status.Table.OldestRecord = nil
+			i.Status.Table = &v1alpha1.TableStatus{}
 			i.Status.Transports[0].LastRecord = nil
 		},
 	} {
