@@ -344,8 +344,8 @@ func TestPrune_FailedScanCountsNoUnreadableMessages(t *testing.T) {
 	t.Parallel()
 	const veto = "CREATE FUNCTION veto() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN RETURN NULL; END$$;"
 	for problem, event := range map[string]string{
-		"a trigger discards the UPDATE": "UPDATE",
-		"discards the INSERT or UPDATE": "INSERT",
+		"a trigger discards the UPDATE":   "UPDATE",
+		"the lease row cannot be written": "INSERT",
 	} {
 		t.Run(event, func(t *testing.T) {
 			t.Parallel()
