@@ -95,7 +95,7 @@ func TestPrune_QuietReportsOldRecordsOnlyIfMarksStartAgain(t *testing.T) {
 	must.Contain(t, cronMail(t, url, file), "on hold until", "starts with the first scan")
 	must.Equal(t, cronMail(t, url, file), "", "while the run awaits a mark")
 	pgtest.ExecuteAt(t, url, "CREATE TABLE monday (LIKE messenger_messages INCLUDING ALL)")
-	must.Contain(t, cronMail(t, url, file), "public.monday", "the set of queue tables changes")
+	must.Contain(t, cronMail(t, url, file), "public.monday", "a change of the window or of the queue tables")
 	must.Equal(t, cronMail(t, url, file), "", "with the same queues")
 }
 

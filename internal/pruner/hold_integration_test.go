@@ -93,7 +93,7 @@ func TestPrune_ReportsLastingHold(t *testing.T) {
 		"marks start again": {func(i *inbox, o Options) {
 			i.markedAgo(o, time.Minute)
 			i.exec("CREATE TABLE parked (LIKE messenger_messages INCLUDING ALL)")
-		}, 15 * day, true, "the set of queue tables changes"},
+		}, 15 * day, true, "a change of the window or of the queue tables"},
 		"failed scan": {
 			func(i *inbox, _ Options) { i.exec("DROP TABLE messenger_messages") }, 15 * day, true, "until a scan of the queues is complete",
 		},
