@@ -82,7 +82,7 @@ func foreignPurge(in *inputs, purges purges) *v1alpha1.Warning {
 		return nil
 	}
 	critical := in.ages.Required == nil || purge.Age.Duration < *in.ages.Required
-	risk := "No message is expected to be redelivered that late."
+	risk := "No message is expected to be redelivered that late, but younger records may be gone too."
 	if critical {
 		risk = "A message can be redelivered later than that, and would be handled twice."
 	}
