@@ -57,7 +57,7 @@ func (s *harness) mustBeSafe(t *testing.T) {
 	}
 }
 
-// mustHaveLost asserts that a loss is reported, and returns it.
+// mustHaveLost asserts that a critical loss is reported, and returns it.
 func (s *harness) mustHaveLost(t *testing.T) v1alpha1.Warning {
 	t.Helper()
 	warning := s.mustWarn(t, v1alpha1.ReasonRecordsLost)
@@ -80,11 +80,9 @@ func TestLoss_EndsOnAcknowledgementOrExpiry(t *testing.T) {
 	s.step(t)
 	must.Equal(t, s.inbox.ResourceVersion, version, "a restart changed the finding:", first, "then", s.inbox.Status.Warnings)
 
-	nextID := s.inbox.Status.Loss.FoundAt.Add(1100 * time.Millisecond) // loss IDs have one-second resolution
 	s.acknowledge(t, first.ID)
 	s.mustBeSafe(t)
 	drain(s.events)
-	time.Sleep(time.Until(nextID))
 	pgtest.ExecuteAt(t, s.target(t), "DELETE FROM messenger_inbox WHERE consumer = 'mail'")
 	s.step(t)
 	second := s.mustWarn(t, v1alpha1.ReasonRecordsLost)
@@ -94,12 +92,11 @@ func TestLoss_EndsOnAcknowledgementOrExpiry(t *testing.T) {
 	if reported := drain(s.events); !containsText(reported, "Warning RecordsLost") {
 		t.Errorf("events = %q", reported)
 	}
-	time.Sleep(time.Until(s.inbox.Status.Loss.FoundAt.Add(1100 * time.Millisecond)))
 	pgtest.ExecuteAt(t, s.target(t), "TRUNCATE messenger_inbox")
-	s.step(t)
+	s.advance(t, time.Second) // Loss IDs have a resolution of one second.
 	third := s.mustWarn(t, v1alpha1.ReasonRecordsLost)
-	if third.ID == second.ID || third.Until.Before(second.Until) {
-		t.Errorf("the unacknowledged loss %+v became %+v, want a new ID and a range that covers both losses", second, third)
+	if third.ID == second.ID || !second.Until.Before(third.Until) {
+		t.Errorf("the unacknowledged loss %+v became %+v, want a new ID and a later end", second, third)
 	}
 	if reported := drain(s.events); !containsText(reported, "Warning RecordsLost") {
 		t.Errorf("no event for the third loss: %q", reported)
@@ -150,24 +147,41 @@ func TestLoss_BlocksTableRecreation(t *testing.T) {
 	}
 }
 
-func TestLoss_ClearedByRestoredTable(t *testing.T) {
+func TestLoss_ClearedOnlyByCompleteRestore(t *testing.T) {
 	t.Parallel()
-	s := newSteadyState(t, steadySpec)
-	pgtest.ExecuteAt(t, s.target(t), "ALTER TABLE messenger_inbox RENAME TO moved")
-	s.step(t)
-	s.mustHaveLost(t)
-	pgtest.ExecuteAt(t, s.target(t), "ALTER TABLE moved RENAME TO messenger_inbox")
-	s.restart(t)
-	s.step(t)
-	s.mustBeSafe(t)
+	for name, restore := range map[string]struct {
+		lacks    string
+		complete bool
+	}{
+		"complete":                      {"false", true},
+		"without the last half an hour": {"handled_at > now() AT TIME ZONE 'utc' - interval '30 minutes'", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSteadyState(t, steadySpec)
+			pgtest.ExecuteAt(t, s.target(t), "CREATE TABLE backup AS TABLE messenger_inbox", "DROP TABLE messenger_inbox")
+			s.step(t)
+			dropped := s.mustHaveLost(t)
+
+			pgtest.ExecuteAt(t, s.target(t), "DELETE FROM backup WHERE "+restore.lacks,
+				symfony.InboxTable, symfony.InboxIndex, "INSERT INTO messenger_inbox TABLE backup")
+			s.restart(t)
+			s.advance(t, time.Minute)
+			s.mustBe(t, v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
+			if restore.complete {
+				s.mustBeSafe(t)
+			} else {
+				must.Equal(t, s.mustHaveLost(t).ID, dropped.ID, "the ID of the loss")
+			}
+		})
+	}
 }
 
 func TestLoss_RecreatesTableWithoutRequiredRecords(t *testing.T) {
 	t.Parallel()
 	for name, records := range map[string]string{
 		"empty table": "",
-		"only records older than the window": "INSERT INTO messenger_inbox " +
-			"SELECT 'orders', n::text, now() AT TIME ZONE 'utc' - interval '29 hours' - n * interval '1 second' " +
+		"only expired records": "INSERT INTO messenger_inbox " +
+			"SELECT 'orders', n::text, now() AT TIME ZONE 'utc' - interval '31 hours' - n * interval '1 second' " +
 			"FROM generate_series(1, 100) n",
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -212,7 +212,7 @@ func (s *installation) acknowledgeLoss() {
 	s.inbox = s.active.resource
 	for _, warning := range s.inbox.Status.Warnings {
 		if warning.Reason == v1alpha1.ReasonRecordsLost && s.lostRecords {
-			must.Contain(s.t, warning.Message, "kubectl inbox acknowledge")
+			must.Contain(s.t, warning.Message, v1alpha1.AcknowledgeAnnotation+"="+warning.ID)
 			s.acknowledge(s.t, warning.ID)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 // deploy replaces the spec and reconciles.
@@ -73,10 +74,20 @@ func TestYear_NeedsNoManualStep(t *testing.T) {
 		"a year is declared, but Symfony still deletes after a week": {allDefaults, func(l *timeline) {
 			l.deploy(allDefaults + "\n  retention: {applicationPeriod: 365d}")
 			l.passUntil(5*day, v1alpha1.ReasonForeignPurge)
-			must.Contain(l.t, l.inbox.Status.Warnings[0].Message, `transport "orders"`, "should last 8754h", "inbox.retention on every worker")
+			must.Contain(l.t, l.inbox.Status.Warnings[0].Message, `transport "orders"`, "should last 364d18h", "inbox.retention on every worker")
+			must.Equal(l.t, l.inbox.Status.Renewal.Deadline.Sub(l.now) < 8*day, true, "the deadline follows the observed retention")
 
+			l.symfonyRetention = 365 * day
+			l.pass(day, v1alpha1.ReasonForeignPurge)
+			l.passUntil(3 * day) // Records outlive the observed age by a quarter.
+		}},
+		"Symfony's early deletion is not seen again for eight days": {keepsYear, func(l *timeline) {
+			l.symfonyRetention = 7 * day
+			l.passUntil(5*day, v1alpha1.ReasonForeignPurge)
+			l.destroy("TRUNCATE messenger_inbox") // No record can now outlive the observed age in time.
 			l.symfonyRetention, l.stride = 365*day, 2*day
-			l.passUntil(4 * day)
+			l.pass(8*day, v1alpha1.ReasonForeignPurge)
+			l.pass(time.Second)
 		}},
 		"a period is added and removed again": {allDefaults, func(l *timeline) {
 			const year = allDefaults + "\n  retention: {applicationPeriod: 365d"
@@ -99,7 +110,8 @@ func TestYear_NeedsNoManualStep(t *testing.T) {
 			l.removeMail()
 			l.pass(8 * day)
 			l.mustPruneWithin(l.stride)
-			must.Equal(l.t, l.inbox.Status.Table.OldestRecord.UTC(), trafficStart, "the record of mail")
+			must.Equal(l.t, pgtest.Value[int](l.t, l.conn, "SELECT count(*) FROM messenger_inbox WHERE consumer = 'mail'"), 1, "records of mail")
+			must.Equal(l.t, l.inbox.Status.Table.OldestRecord.After(trafficStart), true, "the oldest record ignores mail")
 		}},
 		"a transport is removed, and its records are deleted later": {keepsYear, func(l *timeline) {
 			l.removeMail()
@@ -185,10 +197,10 @@ func TestYear_NeedsNoManualStep(t *testing.T) {
 			}
 			l.mustPruneWithin(2 * day)
 		}},
-		"the status becomes unreadable": {rabbitMQWithDoctrine, func(l *timeline) {
+		"the status is deleted": {rabbitMQWithDoctrine, func(l *timeline) {
 			l.enqueue("failed", "orders", "declined")
 			l.mustPruneWithin(4 * day)
-			patch := client.RawPatch(types.MergePatchType, []byte(`{"status": {"workingState": "damaged"}}`))
+			patch := client.RawPatch(types.MergePatchType, []byte(`{"status": null}`))
 			must.Succeed(l.t, kube.Status().Patch(l.t.Context(), l.inbox, patch))
 			l.operate()
 			l.mustWarn()
@@ -202,7 +214,7 @@ func TestYear_NeedsNoManualStep(t *testing.T) {
 			l.mustReportLastingHold(false)
 			l.pass(12 * day)
 			l.mustReportLastingHold(true)
-			must.Contain(l.t, l.inbox.Status.Pruning.LastRun.Message, "401h", "DELETE FROM")
+			must.Contain(l.t, l.inbox.Status.Pruning.LastRun.Message, "16d17h", "DELETE FROM")
 			l.mustPruneWithin(l.stride)
 			l.mustReportLastingHold(false)
 		}},
