@@ -1,0 +1,49 @@
+package policy
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/test/support/must"
+)
+
+func TestMissingTable_TypoInSpecEndsWithItsRevert(t *testing.T) {
+	for typo, edit := range map[string]func(*world){
+		"public.inbx":           func(w *world) { w.inbox.Spec.Table.Name = "inbx" },
+		"pubic.messenger_inbox": func(w *world) { w.facts.Database.SchemaName = "pubic" },
+	} {
+		t.Run(typo, func(t *testing.T) {
+			w := newWorld(t, window100h).withRecords()
+			database, records := w.facts.Database, w.table
+			edit(w)
+			w.drop().advance(time.Minute) // The second reconcile reads the status of the first.
+			says := []string{"now names table " + typo, "records of table public.messenger_inbox", "Revert the change"}
+			w.mustWarn("RecordsLost critical", says...)
+			w.mustBe(v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonRecordsLost, says...)
+			must.Equal(t, w.MayMigrate, false)
+
+			w.facts.Database, w.table = database, records
+			w.change(window100h).mustWarn("")
+			must.Equal(t, w.Status.Loss, nil)
+		})
+	}
+}
+
+func TestMissingTable_MessagesEndWithAcknowledgeCommand(t *testing.T) {
+	const ending = "or handling them twice is harmless, run: kubectl annotate --overwrite -n shop messaginginbox/orders " +
+		v1alpha1.AcknowledgeAnnotation + "=lost-20260504-120000"
+	w := newWorld(t, window100h).withRecords().drop()
+	for _, message := range []string{w.Status.Warnings[0].Message, conditionOf(w.Decision, v1alpha1.ConditionSchemaReady).Message} {
+		must.Equal(t, strings.HasSuffix(message, ending), true, message)
+	}
+}
+
+func TestMissingTable_SearchPathIsCheckedWhileRestoreIsAwaited(t *testing.T) {
+	w := newWorld(t, window100h).withRecords().drop().step()
+	must.Equal(t, CheckResolvedSchema(w.inbox, "public"), nil)
+	must.Equal(t, CheckResolvedSchema(w.inbox, "other") != nil, true, "another schema is refused")
+}
