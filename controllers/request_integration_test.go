@@ -78,20 +78,17 @@ func TestRequest_RunsOnceAfterActiveRun(t *testing.T) {
 	s.mustHaveJobs(t, 3)
 }
 
-// Only the status ties a Job to its request, so the request gets another run.
 func TestRequest_IsAnsweredDespiteFailedStatusWrite(t *testing.T) {
 	t.Parallel()
 	s := newReconciled(t, noTickSpec)
 	annotateRequest(t, s.inbox, v1alpha1.RequestPrune)
 	s.stepWithoutStatus(t)
-	for count := 1; count <= 2; count++ {
-		s.step(t)
-		s.finishJob(t, activeJob(t, s.mustHaveJobs(t, count)), 0, &pruner.Report{Result: pruner.ResultDone, RowsDeleted: 7})
-	}
+	s.step(t)
+	s.finishJob(t, activeJob(t, s.jobs(t)), 0, &pruner.Report{Result: pruner.ResultDone, RowsDeleted: 7})
 	s.step(t)
 	s.mustHaveOutcome(t, "Done")
-	s.mustHaveJobs(t, 2)
-	must.Equal(t, s.inbox.Status.Pruning.RowsDeleted, 14)
+	s.mustHaveJobs(t, 1)
+	must.Equal(t, s.inbox.Status.Pruning.RowsDeleted, 7)
 }
 
 func TestRequest_DryRunReplacesNeitherResultNorTick(t *testing.T) {

@@ -34,7 +34,7 @@ func TestUnrecorded_RequestStartsNoSecondJob(t *testing.T) {
 			s.mustHaveOutcome(t, "")
 
 			s.finishJob(t, job, 0, &pruner.Report{Result: pruner.ResultDone, Message: "7 records"})
-			s.overwriteStatus(t, v1alpha1.MessagingInboxStatus{})
+			s.deleteStatus(t)
 			s.step(t)
 			s.mustHaveOutcome(t, "Done", "7 records")
 			s.step(t)
@@ -60,7 +60,7 @@ func TestUnrecorded_UncachedJobIsFoundWithoutStatus(t *testing.T) {
 	s.advance(t, time.Hour)
 	second := activeJob(t, s.jobs(t))
 	must.Succeed(t, kube.Delete(t.Context(), first, client.PropagationPolicy(metav1.DeletePropagationBackground)))
-	s.overwriteStatus(t, v1alpha1.MessagingInboxStatus{})
+	s.deleteStatus(t)
 	s.Client = staleJobCache{Client: kube}
 	s.step(t)
 	s.mustHaveJobs(t, 1)
