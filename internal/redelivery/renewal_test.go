@@ -22,7 +22,7 @@ func TestThreshold_ShrinksWithDowntime(t *testing.T) {
 
 func TestRequireWithRenewal_Defaults(t *testing.T) {
 	for workQueue, want := range map[Type]time.Duration{Doctrine: 56 * hour, AMQP: 57 * hour} {
-		got, _ := RequireWithRenewal(stockTransports(workQueue), maxThreshold).Recommended(10, 0)
+		got, _ := RequireWithRenewal(stockTransports(workQueue), MaxThreshold).Recommended(10, 0)
 		must.Equal(t, got, want, workQueue)
 	}
 }
@@ -74,7 +74,7 @@ func TestRequireWithRenewal_OmitsRetriesOfScannedFailureTransport(t *testing.T) 
 		transports := stockTransports(Doctrine)
 		transports[1] = test.failed
 		transports[1].Name, transports[1].Type, transports[1].MaxAge = "failed", Doctrine, Declared(week)
-		got, _ := RequireWithRenewal(transports, maxThreshold).Recommended(10, 0)
+		got, _ := RequireWithRenewal(transports, MaxThreshold).Recommended(10, 0)
 		must.Equal(t, got, test.withRenewal, name, "with renewal")
 		got, _ = Require(transports).Recommended(10, 0)
 		must.Equal(t, got, test.byMaxAge, name, "by maxAge")
@@ -83,7 +83,7 @@ func TestRequireWithRenewal_OmitsRetriesOfScannedFailureTransport(t *testing.T) 
 	// Scans ignore an unreadable message in a work queue, so the window must cover its retries.
 	transports := stockTransports(Doctrine)
 	transports[0].Scanned, transports[0].Retry = true, million
-	must.Equal(t, RequireWithRenewal(transports, maxThreshold).Bounded, false, "work queue")
+	must.Equal(t, RequireWithRenewal(transports, MaxThreshold).Bounded, false, "work queue")
 }
 
 func TestRequire_CountsFailureQueueOfUncoveredTransport(t *testing.T) {
@@ -101,7 +101,7 @@ func TestRequire_CountsFailureQueueOfUncoveredTransport(t *testing.T) {
 		"billing alone": {Require(transports[:2]), "billing", 82 * hour},
 		"mail alone":    {Require(transports[2:]), "", 0},
 		"by maxAge":     {Require(transports), "mail", 821 * hour},
-		"by renewal":    {RequireWithRenewal(transports, maxThreshold), "billing", 108 * hour},
+		"by renewal":    {RequireWithRenewal(transports, MaxThreshold), "billing", 108 * hour},
 	} {
 		got, _ := test.requirement.Recommended(10, 0)
 		must.Equal(t, got, test.want, name)
