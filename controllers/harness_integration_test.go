@@ -189,12 +189,6 @@ func (s *harness) acknowledge(t *testing.T, id string) {
 	s.step(t)
 }
 
-// addRecord inserts a new record of the transport orders.
-func (s *harness) addRecord(t *testing.T) {
-	t.Helper()
-	pgtest.ExecuteAt(t, s.target(t), "INSERT INTO messenger_inbox VALUES ('orders', 'new', now() AT TIME ZONE 'utc')")
-}
-
 // finishJob finishes a Job as the kubelet and the Job controller would.
 func (s *harness) finishJob(t *testing.T, job *batchv1.Job, exitCode int32, report *pruner.Report) {
 	t.Helper()

@@ -306,17 +306,16 @@ func (l *timeline) pass(d time.Duration, warnings ...string) (deleted int64) {
 }
 
 // passStatedEnd asserts that the only warning states an end within limit, and lasts exactly until then.
-// after are the warnings that replace it. It returns the number of records deleted before the end.
-func (l *timeline) passStatedEnd(warning string, limit time.Duration, after ...string) (deleted int64) {
+// after are the warnings that replace it.
+func (l *timeline) passStatedEnd(warning string, limit time.Duration, after ...string) {
 	l.t.Helper()
 	l.mustWarn(warning)
 	until := l.inbox.Status.Warnings[0].Until
 	if until == nil || until.Sub(l.now) > limit {
 		l.fatalf("the warning ends at %v, want an end within %s", until, limit)
 	}
-	deleted = l.pass(until.Sub(l.now)-time.Second, warning)
+	l.pass(until.Sub(l.now)-time.Second, warning)
 	l.pass(time.Second, after...)
-	return deleted
 }
 
 // mustPruneWithin lets at most limit pass, until a run deletes expired records. Until then, the status

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/messaginginbox/operator/internal/display"
 )
 
 // The CRD rejects values that Go cannot parse, because one undecodable resource would prevent the
@@ -37,47 +39,17 @@ func (d *Duration) UnmarshalJSON(content []byte) error {
 // +kubebuilder:validation:Pattern=`^([0-9]{1,5}d)?([0-9]{1,5}h)?([0-9]{1,2}m)?([0-9]{1,3}([.][0-9]{1,9})?(s|ms|µs|ns))?$`
 type CompactDuration metav1.Duration
 
-const (
-	day = 24 * time.Hour
-	// minDays is the shortest duration that is written in days, and maxDays the limit of the patterns.
-	minDays = 3
-	maxDays = 99999
-)
+const day = 24 * time.Hour
 
 // NewCompactDuration returns the nearest duration that the pattern of CompactDuration accepts. The API
 // server would reject a whole status for one value out of range.
 func NewCompactDuration(d time.Duration) *CompactDuration {
-	return &CompactDuration{Duration: min(max(d, 0), maxDays*day)}
+	return &CompactDuration{Duration: min(max(d, 0), display.MaxDays*day)}
 }
 
 // String returns a value that a spec accepts. It uses days from three days on, and omits trailing
 // zero units.
-func (d CompactDuration) String() string {
-	days := int64(d.Duration / day)
-	rest := d.Duration % day
-	switch {
-	case days < minDays || days > maxDays:
-		return withoutZeroUnits(d.Duration)
-	case rest == 0:
-		return fmt.Sprintf("%dd", days)
-	case rest < time.Second: // Only h, m and s may follow days.
-		return fmt.Sprintf("%dd%ss", days, strconv.FormatFloat(rest.Seconds(), 'f', -1, 64))
-	default:
-		return fmt.Sprintf("%dd%s", days, withoutZeroUnits(rest))
-	}
-}
-
-// withoutZeroUnits returns 36h instead of 36h0m0s.
-func withoutZeroUnits(d time.Duration) string {
-	text := d.String()
-	if strings.HasSuffix(text, "m0s") {
-		text = strings.TrimSuffix(text, "0s")
-	}
-	if strings.HasSuffix(text, "h0m") {
-		text = strings.TrimSuffix(text, "0m")
-	}
-	return text
-}
+func (d CompactDuration) String() string { return display.Duration(d.Duration) }
 
 // MarshalJSON implements json.Marshaler.
 func (d CompactDuration) MarshalJSON() ([]byte, error) { return json.Marshal(d.String()) }
