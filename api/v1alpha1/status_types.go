@@ -63,6 +63,10 @@ type LossStatus struct {
 	// records in status.transports are back by then, the loss ends.
 	// +optional
 	TableDropped bool `json:"tableDropped,omitempty"`
+	// earlierFoundAt is the foundAt of a loss that had not ended when the table was dropped. A restore of
+	// the table does not bring those records back, so that loss then applies again.
+	// +optional
+	EarlierFoundAt *metav1.Time `json:"earlierFoundAt,omitempty"`
 }
 
 // RetentionStatus shows how long records are required and kept.

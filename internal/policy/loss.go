@@ -19,7 +19,7 @@ func detectLoss(in *inputs) *v1alpha1.LossStatus {
 	case in.facts.Records.ends() != nil:
 		loss = lossAfterSample(in)
 	case in.facts.Database.Schema.Missing && !awaitsRestore(loss) && hadNeededRecords(in):
-		loss = &v1alpha1.LossStatus{FoundAt: *wholeSeconds(in.clock), TableDropped: true}
+		loss = lossOfTable(in)
 	}
 	if loss == nil || acknowledged(in.inbox, lossID(loss)) {
 		return nil
@@ -42,7 +42,7 @@ func lossAfterSample(in *inputs) *v1alpha1.LossStatus {
 	}
 	switch stored := in.stored.Loss; {
 	case awaitsRestore(stored) && anyFound && !anyLost:
-		return nil // The table is back with its records.
+		return lossAfterRestore(stored)
 	case awaitsRestore(stored):
 		return &v1alpha1.LossStatus{FoundAt: stored.FoundAt} // It was reported when the table was dropped.
 	case anyLost:
@@ -50,6 +50,23 @@ func lossAfterSample(in *inputs) *v1alpha1.LossStatus {
 	default:
 		return stored
 	}
+}
+
+// lossOfTable returns the loss of the whole table. It remembers the stored loss for lossAfterRestore.
+func lossOfTable(in *inputs) *v1alpha1.LossStatus {
+	loss := &v1alpha1.LossStatus{FoundAt: *wholeSeconds(in.clock), TableDropped: true}
+	if earlier := in.stored.Loss; earlier != nil {
+		loss.EarlierFoundAt = &earlier.FoundAt
+	}
+	return loss
+}
+
+// lossAfterRestore returns the loss that remains when a dropped table is back with its records, or nil.
+func lossAfterRestore(dropped *v1alpha1.LossStatus) *v1alpha1.LossStatus {
+	if dropped.EarlierFoundAt == nil {
+		return nil
+	}
+	return &v1alpha1.LossStatus{FoundAt: *dropped.EarlierFoundAt}
 }
 
 // hadNeededRecords reports whether the absence of the whole table is a loss. That needs no lookup, so records

@@ -33,6 +33,19 @@ func TestMissingTable_TypoInSpecEndsWithItsRevert(t *testing.T) {
 	}
 }
 
+func TestMissingTable_RestoreDoesNotEndEarlierLoss(t *testing.T) {
+	w := newWorld(t, window100h).withRecords()
+	earlier := &v1alpha1.LossStatus{FoundAt: *wholeSeconds(w.now.Add(-time.Hour))}
+	w.inbox.Status.Loss = earlier
+	database, records := w.facts.Database, w.table
+	w.drop().advance(time.Minute)
+	must.Equal(t, w.Status.Loss.TableDropped, true)
+
+	w.facts.Database, w.table = database, records
+	w.step().mustWarn("RecordsLost critical")
+	must.Equal(t, w.Status.Warnings[0].ID, lossID(earlier))
+}
+
 func TestMissingTable_MessagesEndWithAcknowledgeCommand(t *testing.T) {
 	const ending = "or handling them twice is harmless, run: kubectl annotate --overwrite -n shop messaginginbox/orders " +
 		v1alpha1.AcknowledgeAnnotation + "=lost-20260504-120000"

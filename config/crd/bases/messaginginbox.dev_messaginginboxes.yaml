@@ -1427,6 +1427,12 @@ spec:
                 description: loss describes the last loss of records, for as long
                   as it can affect a message.
                 properties:
+                  earlierFoundAt:
+                    description: |-
+                      earlierFoundAt is the foundAt of a loss that had not ended when the table was dropped. A restore of
+                      the table does not bring those records back, so that loss then applies again.
+                    format: date-time
+                    type: string
                   foundAt:
                     description: foundAt is when the operator found that records were
                       missing.
