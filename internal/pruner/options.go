@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 )
 
@@ -73,7 +74,7 @@ func (o *Options) check() *refusal {
 	case o.Retention < o.Required:
 		return refuse(ReasonTooShort,
 			"the retention of %s is shorter than the required window of %s. Raise the retention to %[2]s or more",
-			o.Retention, o.Required)
+			display.Duration(o.Retention), display.Duration(o.Required))
 	case slices.Contains(o.Transports, lease.TransportName):
 		return refuse(ReasonInvalidOptions, "the transport name %s is reserved for lease rows", lease.TransportName)
 	case o.BatchSize < 1:

@@ -34,6 +34,10 @@ func Leases(t testing.TB, databaseURL string, age time.Duration) {
 	t.Helper()
 	conn := must.Get(pgx.Connect(t.Context(), databaseURL)).Or(t)
 	defer func() { _ = conn.Close(t.Context()) }()
+	// An id has whole seconds, and would round a fraction so that the row seems younger.
+	if fraction := age % time.Second; fraction > 0 {
+		age += time.Second - fraction
+	}
 	for _, id := range pgtest.Values[string](t, conn, selectLeaseRows, lease.TransportName) {
 		must.Get(conn.Exec(t.Context(), updateLeaseRow, lease.TransportName, id, LeaseID(id, age), age)).Or(t)
 	}
