@@ -42,9 +42,13 @@ func (d *directory) addTo(options *messenger.Options, dotenv *messenger.Dotenv) 
 			if !slices.Contains([]string{".yaml", ".yml", ".php", ".xml"}, path.Ext(name)) {
 				continue
 			}
-			if source, err := d.read(name); err == nil && path.Ext(name) == ".yaml" {
+			source, err := d.read(name)
+			switch {
+			case err == nil && path.Ext(name) == ".yaml":
 				options.Project = append(options.Project, source)
-			} else {
+			case err == nil && isUnrelatedPHP(source):
+				continue
+			default:
 				options.Unread = append(options.Unread, filepath.Join(d.path, name))
 			}
 		}

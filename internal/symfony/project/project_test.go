@@ -81,6 +81,31 @@ func TestLoad_ListsUnreadFiles(t *testing.T) {
 	})
 }
 
+func TestLoad_SkipsOnlyUnrelatedPHPFiles(t *testing.T) {
+	closure := func(body string) string { return "return static function (Config $c): void { " + body + " };" }
+	for code, skipped := range map[string]bool{
+		closure("$c->cache()->app('cache.adapter.redis')->defaultRedisProvider(env('URL'));"):   true,
+		closure("$c->extension('framework', ['cache' => ['app' => Pool::class]]);"):             true,
+		"declare(strict_types=1); return App::config(['twig' => ['debug' => param('debug')]]);": true,
+
+		closure("$c->messenger()->failureTransport('failed');"): false,
+		closure("$c->extension('doctrine', []);"):               false,
+		closure("$c->setParameter('dsn', 'sync://');"):          false,
+		closure("$c->import('queues.php');"):                    false,
+		closure("$loader->load('queues.php');"):                 false,
+		closure("$c->extension($name, []);"):                    false,
+		closure("$c->{'mess' . 'enger'}();"):                    false,
+		closure("Queues::configure($c);"):                       false,
+		"return require_once 'queues.php';":                     false,
+		"return App::config(Queues::ALL);":                      false,
+		"return App::config(queues());":                         false,
+		"return (new Queues())->all();":                         false,
+	} {
+		writeFiles(t, map[string]string{"config/services.yaml": withDSN("sync://"), "config/packages/cache.php": "<?php " + code})
+		must.Equal(t, len(load(t, ".").Unread) == 0, skipped, code)
+	}
+}
+
 // Ten files that all import each other have millions of import paths.
 func TestLoad_BoundsImports(t *testing.T) {
 	files := map[string]string{}
