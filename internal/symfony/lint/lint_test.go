@@ -212,6 +212,66 @@ func TestRun_WarnsOfImportedPeriodAfterRetentionWasRaised(t *testing.T) {
 	must.Contain(t, report.String(), `"orders" keeps records for 365d, but they are pruned after 30d`)
 }
 
+func TestRun_WarnsOfImportedPeriodAfterAllRetentionsWereRaised(t *testing.T) {
+	mail := func(inbox string) string { return transports("mail: {dsn: 'amqp://h/%2f/mail', " + inbox + "}") }
+	resource := imported(t, load(t, orders("inbox: {retention: 2592000}"), mail("inbox: true")), "shop")
+	raised := load(t, orders(year), mail(year))
+	for declared, want := range map[v1alpha1.ApplicationPeriod]string{
+		"7d":   "manifest-differs period-between-retentions",
+		"30d":  "manifest-differs period-between-retentions",
+		"365d": "",
+	} {
+		resource.Spec.Retention.ApplicationPeriod = declared
+		must.Equal(t, ids(must.Get(Run(raised, []*v1alpha1.MessagingInbox{resource}, nil)).Or(t)), want, declared)
+	}
+}
+
+func TestRun_AcceptsYearWithoutManifest(t *testing.T) {
+	must.Equal(t, ids(must.Get(Run(load(t, orders(year)), nil, nil)).Or(t)), "")
+
+	for _, shorter := range []string{orders("inbox: {retention: 31535999}"), transports("mail: {dsn: 'amqp://h', inbox: true}")} {
+		report := must.Get(Run(load(t, orders(year), shorter), nil, nil)).Or(t)
+		must.Equal(t, ids(report), failureQueueNotRenewed.ID, shorter)
+		must.Contain(t, report.String(), "fix: Set inbox.retention to 31536000 (a year)")
+	}
+}
+
+func TestRun_ReportsRedisGroupsOnOneStream(t *testing.T) {
+	const keeps = "?delete_after_ack=0"
+	for _, test := range []struct{ a, b, want string }{
+		{"messages", "messages/failed", transportsShareQueue.ID},
+		{"messages" + keeps, "messages/failed", transportsShareQueue.ID},
+		{"messages", "messages/failed" + keeps, transportsShareQueue.ID},
+		{"messages" + keeps, "messages/symfony" + keeps, transportsShareQueue.ID},
+		{"messages" + keeps, "messages/failed" + keeps, ""},
+		{"messages", "failed", ""},
+	} {
+		config := load(t, orders(year), transports("a: 'redis://r/"+test.a+"', b: 'redis://r/"+test.b+"'"))
+		report := must.Get(Run(config, nil, []string{redisConsumerShared.ID, handledMessagesKept.ID})).Or(t)
+		must.Equal(t, ids(report), test.want, test.a, test.b)
+	}
+}
+
+func TestRun_AcceptsConsumerNameWithDefaultInDotenv(t *testing.T) {
+	const option = "consumer: '%env(MESSENGER_CONSUMER_NAME)%'"
+	must.Contain(t, redisConsumerShared.Fix, option)
+	config := must.Get(messenger.Load([]messenger.Source{
+		{Name: "m.yaml", Content: []byte(sound)},
+		{Name: "redis.yaml", Content: []byte(orders("dsn: 'redis://h/orders', options: {" + option + "}, " + year))},
+	}, messenger.Options{Dotenv: map[string]string{"MESSENGER_CONSUMER_NAME": "default"}})).Or(t)
+	must.Equal(t, config.Transport("orders").Option("consumer").Text(), "default")
+	must.Equal(t, ids(must.Get(Run(config, nil, nil)).Or(t)), "")
+}
+
+// The setup recommends this for a handler that cannot run in a transaction.
+func TestRun_NeedsOneIgnoreForBusAndTransportWithoutInbox(t *testing.T) {
+	config := load(t, orders(year), "messenger: {default_bus: main, buses: {plain: ~}}", transports("reports: 'amqp://h'"))
+	for _, resources := range [][]*v1alpha1.MessagingInbox{nil, {imported(t, config, "shop")}} {
+		must.Equal(t, ids(must.Get(Run(config, resources, nil)).Or(t)), "other-bus-without-transaction")
+		must.Equal(t, ids(must.Get(Run(config, resources, []string{"other-bus-without-transaction"})).Or(t)), "")
+	}
+}
+
 func TestRun_AcceptsPeriodOfKeptTransport(t *testing.T) {
 	resource := imported(t, load(t, transports("mail: {dsn: 'amqp://h/%2f/mail', "+year+"}")), "shop")
 	resource.Annotations = map[string]string{"messaginginbox.dev/keep": "mail"}

@@ -129,13 +129,14 @@ func (s *subject) keepsRemovedTransport(spec inboxSpec) bool {
 	})
 }
 
-// periodBetweenRetentions finds a period that import wrote before the longest retention was raised. Import
-// writes no period at or below the shortest retention, so such a period is the user's choice.
+// periodBetweenRetentions finds a period that import wrote before a retention was raised. Import writes no
+// period below applicationPeriod, so such a period is the user's choice unless it exceeds a retention.
 var periodBetweenRetentions = &Rule{
 	ID:       "period-between-retentions",
 	Severity: Warning,
-	Summary:  "The retentions differ and the manifest's period is below the longest, so it may be out of date.",
-	Fix:      "Give each transport the same retention. If they must differ, set spec.retention.period to the longest.",
+	Summary:  "The manifest's period is below the longest retention, and may be out of date.",
+	Fix: "Give each transport the same retention, and set spec.retention.applicationPeriod to it. " +
+		"Remove spec.retention.period unless you chose it. If the retentions must differ, set the period to the longest.",
 	check: func(s *subject, report reporter) {
 		for _, spec := range s.specs {
 			retentions, known := importer.RetentionsOf(s.Configuration, spec.inbox)
@@ -144,7 +145,9 @@ var periodBetweenRetentions = &Rule{
 			}
 			period := policy.Period(spec.MessagingInboxSpec)
 			longest := retentions.Longest
-			if retentions.Shortest.Duration < period && period < longest.Duration {
+			exceedsShortest := period > retentions.Shortest.Duration
+			reachesDeclared := period >= spec.Retention.ApplicationPeriod.Duration()
+			if (exceedsShortest || reachesDeclared) && period < longest.Duration {
 				report(longest.Value.At, "%q keeps records for %s, but they are pruned after %s",
 					longest.Transport, display.Duration(longest.Duration), display.Duration(period))
 			}
@@ -152,13 +155,21 @@ var periodBetweenRetentions = &Rule{
 	},
 }
 
+// retentionWithoutRenewal is the inbox.retention that we recommend to an application that renews no records.
+const retentionWithoutRenewal = 365 * 24 * time.Hour
+
 var failureQueueNotRenewed = &Rule{
 	ID:       "failure-queue-not-renewed",
 	Severity: Warning,
 	Summary:  "Symfony deletes records even while their messages wait in a failure queue, so a late retry repeats the work.",
-	Fix:      "Run the operator or inbox prune, which renew these records, and pass the manifest with -f.",
+	Fix: "Set inbox.retention to 31536000 (a year) on each transport with an inbox. " +
+		"Or run the operator or inbox prune, which renew these records, and pass the manifest with -f.",
 	check: func(s *subject, report reporter) {
 		for _, spec := range s.specs {
+			retentions, known := importer.RetentionsOf(s.Configuration, spec.inbox)
+			if known && retentions.Shortest.Duration >= retentionWithoutRenewal {
+				continue
+			}
 			for _, scanned := range policy.ScannedTransports(spec.MessagingInboxSpec) {
 				if t := s.Transport(string(scanned.Name)); spec.imported && s.IsFailureTransport(t) {
 					report(t.At, "messages in %q can outlive their records", t.Name)

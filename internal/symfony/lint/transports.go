@@ -85,24 +85,38 @@ var transportsShareQueue = &Rule{
 	Summary:  "Two transports consume one queue, so a message can be handled once under each name.",
 	Fix:      "Give each transport its own queue, with the option queue_name, queues, stream or tube_name.",
 	check: func(s *subject, report reporter) {
-		owners := map[string]string{}
+		consumers := map[string][]*messenger.Transport{}
 		for _, t := range s.Transports {
 			for _, id := range t.QueueIDs() {
-				if owner, taken := owners[id]; taken {
-					report(t.DSN.At, "%q shares a queue with %q", t.Name, owner)
-				} else {
-					owners[id] = t.Name
-				}
+				checkQueueShared(t, consumers[id], report)
+				consumers[id] = append(consumers[id], t)
 			}
 		}
 	},
+}
+
+// checkQueueShared reports the first of the other consumers of t's queue that conflicts with t. Redis groups
+// can share a stream, but not while one of them deletes the messages that it acknowledges.
+func checkQueueShared(t *messenger.Transport, others []*messenger.Transport, report reporter) {
+	for _, other := range others {
+		switch {
+		case t.Group() == other.Group():
+			report(t.DSN.At, "%q shares a queue with %q", t.Name, other.Name)
+			return
+		case t.DeletesAfterAck() || other.DeletesAfterAck():
+			report(t.DSN.At, "%q is only another group on the stream of %q, which Symfony refuses with delete_after_ack",
+				t.Name, other.Name)
+			return
+		}
+	}
 }
 
 var redisConsumerShared = &Rule{
 	ID:       "redis-consumer-shared",
 	Severity: Warning,
 	Summary:  "Redis workers with the same consumer name take messages that the others are still handling.",
-	Fix:      "Set the option consumer: '%env(HOSTNAME)%', and run one worker per host or container.",
+	Fix: "Set the option consumer: '%env(MESSENGER_CONSUMER_NAME)%', and add MESSENGER_CONSUMER_NAME=default to .env. " +
+		"Give each worker its own value, such as its pod's name.",
 	check: func(s *subject, report reporter) {
 		for _, t := range s.Transports {
 			consumer := t.Option("consumer")

@@ -27,8 +27,19 @@ func (t *Transport) QueueName() Value {
 // QueueTable returns the table of a Doctrine transport.
 func (t *Transport) QueueTable() Value { return t.optionOr("table_name", DefaultQueueTable) }
 
-// queueKey identifies a queue on its broker. Only Doctrine sets table, and only Redis sets group.
-type queueKey struct{ name, table, group string }
+// Group returns the consumer group of a Redis transport, or "" for other types. It must not be printed.
+func (t *Transport) Group() string {
+	if t.Type != redelivery.Redis {
+		return ""
+	}
+	return t.optionOr("group", "symfony").text
+}
+
+// DeletesAfterAck reports whether a Redis transport is known to delete acknowledged messages.
+func (t *Transport) DeletesAfterAck() bool { return t.optionOr("delete_after_ack", "true").IsTrue() }
+
+// queueKey identifies a queue on its broker. Only Doctrine sets table.
+type queueKey struct{ name, table string }
 
 // queueKeys returns the queues that the transport consumes, or nil if they are unknown for its type.
 func (t *Transport) queueKeys() []queueKey {
@@ -37,7 +48,7 @@ func (t *Transport) queueKeys() []queueKey {
 	case redelivery.Doctrine:
 		return []queueKey{{name: name, table: t.QueueTable().text}}
 	case redelivery.Redis:
-		return []queueKey{{name: name, group: t.optionOr("group", "symfony").text}}
+		return []queueKey{{name: name}}
 	case redelivery.SQS:
 		return []queueKey{{name: t.optionOr("queue_name", "messages").text}}
 	case redelivery.Beanstalkd:
@@ -143,7 +154,7 @@ func (t *Transport) QueueIDs() []string {
 	var ids []string
 	broker := t.BrokerID()
 	for _, queue := range t.queueKeys() {
-		ids = append(ids, fmt.Sprintf("%q", []string{broker, queue.name, queue.table, queue.group}))
+		ids = append(ids, fmt.Sprintf("%q", []string{broker, queue.name, queue.table}))
 	}
 	if len(ids) == 0 || !t.DSNKnown() { // any option may name the queue
 		return []string{t.DSN.text + fingerprint(t.options)}
