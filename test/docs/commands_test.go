@@ -51,10 +51,9 @@ var coveredBy = map[string]string{
 // untested lists the documented commands that no test runs.
 var untested = []string{
 	"make test", // it would run itself
-	"make release PUSH=1 VERSION=v0.1.0-rc.1 IMG=your.registry/messaging-inbox-operator:v0.1.0-rc.1", // the release workflow
 
 	// These need Symfony 8.2.
-	"composer require symfony/uid",
+	"composer require symfony/doctrine-messenger symfony/uid",
 	"docker compose exec -T php bin/console debug:config messenger --env=prod | inbox import - --project .",
 	"bin/console doctrine:migrations:diff",
 	"bin/console doctrine:migrations:migrate --no-interaction",

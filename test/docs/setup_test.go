@@ -141,6 +141,26 @@ func TestPrepareGuide_LastStepShortensPeriod(t *testing.T) {
 	terminal.run(t, command{"inbox check -f inbox.yaml", "...\nRetention: required 56h, application period 365d, prune after 30d\n..."})
 }
 
+func TestPrepareGuide_SecondBusNeedsOnlyNamedIgnore(t *testing.T) {
+	t.Parallel()
+	const file = "config/packages/messenger_plain.yaml"
+	dir := preparedApplication(t)
+	config := search(t, "(?s)```yaml\n# "+file+"\n(.*?)```", prepareGuide)[0].text
+	must.Succeed(t, os.WriteFile(filepath.Join(dir, file), []byte(config), 0o600))
+	rule := search(t, "`--ignore ([a-z-]+)`", prepareGuide)[0].text
+
+	importer, linter := importAndLint(t)
+	terminal := newShell(t, dir)
+	for _, c := range []command{
+		importer,
+		{linter.text, "...\nerrors: 0, warnings: 1, notes: 0 (searched src)"},
+		{linter.text + " --strict --ignore " + rule, linter.output},
+		{text: "inbox check -f inbox.yaml"},
+	} {
+		terminal.run(t, c)
+	}
+}
+
 // Most applications have a sync transport, and many have their own retries or a batch handler.
 func TestPrepareGuide_StepsFitOrdinaryApplication(t *testing.T) {
 	t.Parallel()
