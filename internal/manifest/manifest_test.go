@@ -299,10 +299,13 @@ func TestParse_ShowsValidDurationForYearsAndBareNumbers(t *testing.T) {
 		"spec.pruning.maxReplicaLag":           oneTransport + "  pruning: {maxReplicaLag: VALUE}",
 		"spec.transports[0].redelivery.maxAge": "  transports: [{name: a, type: amqp, redelivery: {maxAge: VALUE}}]",
 	} {
-		for _, value := range []string{"1y", "31536000", `"31536000"`, "0", "1.5"} {
+		for value, want := range map[string]string{
+			"1y": "a duration such as", "1.5": "a duration such as",
+			"31536000": "write 365d", `"31536000"`: "write 365d", "300": "write 5m", "0": "write 0s",
+		} {
 			content := manifestWith(strings.Replace(spec, "VALUE", value, 1))
 			_, err := Parse("shop.yaml", content)
-			must.Fail(t, err, field, "a duration such as", "365d")
+			must.Fail(t, err, field, want)
 		}
 	}
 }

@@ -9,7 +9,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 
 	"k8s.io/apiextensions-apiserver/pkg/apis/apiextensions"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
@@ -28,6 +30,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/config/crd"
+	"github.com/messaginginbox/operator/internal/display"
 )
 
 // validator applies the embedded CRD to one object.
@@ -91,7 +94,21 @@ func (v *validator) admit(object *unstructured.Unstructured) field.ErrorList {
 		return append(errs, mismatches...) // CEL rules need objects that match the schema
 	}
 	violated, _ := v.rules.Validate(context.Background(), nil, v.structural, content, nil, celconfig.RuntimeCELCostBudget)
+	for _, violation := range violated {
+		offerUnit(violation)
+	}
 	return append(errs, violated...)
+}
+
+// offerUnit rewrites the error for a duration that is a bare number. Symfony's retention is in seconds, so
+// such a value was probably copied from there.
+func offerUnit(violation *field.Error) {
+	value, _ := violation.BadValue.(string)
+	seconds, err := strconv.ParseUint(value, 10, 32)
+	if err != nil || !strings.Contains(violation.Detail, "a duration such as") {
+		return
+	}
+	violation.Detail = "needs a unit; if the value is in seconds, write " + display.Duration(time.Duration(seconds)*time.Second)
 }
 
 // quoteDurations turns each number in a duration field into a string, and returns the changed value.
