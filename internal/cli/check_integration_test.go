@@ -164,3 +164,20 @@ func TestPrune_DryRunNeedsOnlySelect(t *testing.T) {
 		must(t, exitDone, "Would renew 1 record", "Would delete 1000 records")
 	finish(t, command(reader.URL, "prune", "-f", file), nil).must(t, exitRefused, "GRANT INSERT, DELETE, UPDATE")
 }
+
+func TestCheck_ClaimsOnlyWhatItChecked(t *testing.T) {
+	t.Parallel()
+	target := pgtest.Shared(t).NewDatabase(t)
+	file := writeManifest(t, withFailureQueue(inInboxDatabase))
+	check := func() string {
+		return strings.Join(strings.Fields(finish(t, command(target, "check", "-f", file), nil).stdout), " ")
+	}
+	const disclaimer = "RecordsProtected Unknown NotInspected The check does not look for lost records."
+
+	withoutTable := check()
+	must.Contain(t, withoutTable, disclaimer, "SchemaReady Unknown", "Nothing is renewed while SchemaReady is Unknown.")
+	must.Equal(t, strings.Contains(withoutTable, "is False"), false, withoutTable)
+
+	pgtest.ExecuteAt(t, target, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable)
+	must.Contain(t, check(), disclaimer, "SchemaReady True")
+}

@@ -462,7 +462,7 @@ func TestCheck_WarnsOfUnreadableMessageThatOutlivesMaxAge(t *testing.T) {
 		file := writeManifest(t, withFailureQueue(failed)+"retention: {applicationPeriod: 365d, period: 60d}")
 		return finish(t, command(url, "check", "-f", file), nil)
 	}
-	check("41d").must(t, exitDone, "RecordsProtected   True")
+	check("41d").must(t, exitDone, "RecordsProtected   Unknown")
 	check("39d").must(t, exitFailure, "Warning UnreadableMessages", "1 message with no readable id", "maxAge")
 }
 

@@ -76,7 +76,7 @@ func Evaluate(inbox *v1alpha1.MessagingInbox, facts *Facts, now time.Time) *Deci
 		businessKeysEnforced(in.spec, facts.BusinessKeys),
 		recordsProtected(in, warnings, schema, scan),
 		pruningCondition(in, pruning),
-		recordsRenewed(in, renewal, pruning),
+		recordsRenewed(in, gates, renewal, pruning),
 		coverageComplete(in.spec, coverage(in, table, transports)),
 	}
 	status := v1alpha1.MessagingInboxStatus{

@@ -179,7 +179,7 @@ func (f pruningState) lastScan() *v1alpha1.ScanResult {
 
 // recordsRenewed reports the last run's renewal, unless a problem with the database or the table prevents
 // further runs.
-func recordsRenewed(in *inputs, status *v1alpha1.RenewalStatus, pruning pruningState) metav1.Condition {
+func recordsRenewed(in *inputs, gates deletionGates, status *v1alpha1.RenewalStatus, pruning pruningState) metav1.Condition {
 	if !in.renews {
 		return omitted(v1alpha1.ConditionRecordsRenewed)
 	}
@@ -192,11 +192,11 @@ func recordsRenewed(in *inputs, status *v1alpha1.RenewalStatus, pruning pruningS
 	if renewed.Reason == v1alpha1.ReasonSuspended || !preventsRuns {
 		return renewed
 	}
-	gate := v1alpha1.ConditionSchemaReady
+	gate := gates.schema
 	if database.Connection != nil {
-		gate = v1alpha1.ConditionDatabaseReachable
+		gate = gates.database
 	}
-	return isUnknown(renewed.Type, v1alpha1.ReasonBlocked, "Nothing is renewed while %s is False.", gate)
+	return isUnknown(renewed.Type, v1alpha1.ReasonBlocked, "Nothing is renewed while %s is %s.", gate.Type, gate.Status)
 }
 
 // renewalCondition reports whether the records of waiting messages are being renewed. status is nil for
