@@ -119,9 +119,6 @@ func (e *Environment) Down(ctx context.Context) error {
 // KubectlPath returns the path of the kubectl binary for the cluster.
 func (e *Environment) KubectlPath() string { return e.kubectl }
 
-// HostAddress returns the IPv4 address at which pods reach this host.
-func (e *Environment) HostAddress() string { return e.address }
-
 // Root returns the root directory of the repository.
 func (e *Environment) Root() string { return e.root }
 
