@@ -110,7 +110,8 @@ func (a *auditFlags) run(command *cobra.Command) error {
 	case err != nil:
 		return err
 	case a.list:
-		return errors.Join(printer.finish(command.OutOrStdout()), reportOmissions(command, result))
+		unread := unreadQueueNotes(inbox, options, result)
+		return errors.Join(printer.finish(command.OutOrStdout()), reportOmissions(command, result, unread))
 	case a.output == outputJSON:
 		result.Transports = orEmpty(result.Transports)
 		result.Queues = orEmpty(result.Queues)
@@ -198,15 +199,57 @@ func failureQueues(spec *v1alpha1.MessagingInboxSpec) (names []string) {
 	return names
 }
 
-// reportOmissions prints which messages the list leaves out, and fails if a queue was not read.
-func reportOmissions(command *cobra.Command, r audit.Report) error {
+// unreadQueueNotes returns a line for each declared failure transport that the audit did not try to read.
+// Without a manifest, it returns one line for all queues outside the database.
+func unreadQueueNotes(inbox *v1alpha1.MessagingInbox, options audit.Options, r audit.Report) (lines []string) {
+	if inbox == nil {
+		return []string{"Only this database was read. To read failure queues elsewhere, pass the manifest with -f."}
+	}
+	var targets []queuescan.Target
+	if options.Targets != nil {
+		targets, _ = options.Targets() // The report has the error.
+	}
+	transports := inbox.Spec.Transports
+	for i := range transports {
+		t := &transports[i]
+		holdsFailures := slices.ContainsFunc(transports, func(other v1alpha1.Transport) bool {
+			return other.FailureTransport == t.Name
+		})
+		isTarget := slices.ContainsFunc(targets, func(target queuescan.Target) bool {
+			return target.Transport == string(t.Name)
+		})
+		if holdsFailures && !isTarget && !hasReadTableOf(t, r) {
+			lines = append(lines,
+				fmt.Sprintf("Not read: failure transport %q (%s). Its messages are missing from this list.", t.Name, t.Type))
+		}
+	}
+	return lines
+}
+
+// hasReadTableOf reports whether the audit read a transport's table in the inbox's database. It reads the
+// tables that it finds there even if runs do not scan them.
+func hasReadTableOf(t *v1alpha1.Transport, r audit.Report) bool {
+	declared := cmp.Or(t.Queue, &v1alpha1.QueueSpec{})
+	if t.Type != v1alpha1.TransportDoctrine || declared.SecretRef != nil {
+		return false
+	}
+	table := cmp.Or(string(declared.Table), "messenger_messages")
+	if !strings.Contains(table, ".") {
+		schema, _, _ := strings.Cut(r.Table, ".")
+		table = schema + "." + table
+	}
+	return slices.ContainsFunc(r.Queues, func(q queuescan.Queue) bool { return q.Source == queuescan.ParseSource(table) })
+}
+
+// reportOmissions prints which messages the list leaves out, and fails if reading a queue failed.
+func reportOmissions(command *cobra.Command, r audit.Report, unread []string) error {
 	width := listWidthOf(newStream(command.ErrOrStderr()))
 	for _, queue := range r.Unlisted {
 		line := fmt.Sprintf("Not listed: %s without a failure stamp in queue %q of %s. Use --failure-queue to list a queue.",
 			display.Count(queue.Messages, "message"), queue.Name, display.OneLine(queue.Source.String()))
 		command.PrintErrln(wrap(line, width))
 	}
-	for _, line := range skippedTables(r) {
+	for _, line := range append(skippedTables(r), unread...) {
 		command.PrintErrln(wrap(line, width))
 	}
 	if len(r.Problems) > 0 {
@@ -242,10 +285,11 @@ func printAudit(out io.Writer, r audit.Report, retentionNote string) error {
 	s := newStream(out)
 	var text strings.Builder
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0) // A write to a builder cannot fail.
-	_, _ = fmt.Fprintf(table, "Table %s: %.1f MiB, %s%s\n\nTRANSPORT\tOLDEST RECORD\n",
+	_, _ = fmt.Fprintf(table, "Table %s: %.1f MiB, %s%s\n\nTRANSPORT\tOLDEST RECORD\tNEWEST RECORD OR RENEWAL\n",
 		s.clean(r.Table), float64(r.Bytes)/(1<<20), display.Count(r.EstimatedRecords, "record"), estimate)
 	for _, transport := range r.Transports {
-		_, _ = fmt.Fprintf(table, "%s\t%s\n", display.OneLine(transport.Name), age(transport.OldestRecord))
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\n",
+			display.OneLine(transport.Name), age(transport.OldestRecord), age(transport.NewestRecord))
 	}
 	_, _ = fmt.Fprintln(table, "\nQUEUE\tTABLE\tMESSAGES\tOLDEST MESSAGE")
 	for _, queue := range r.Queues {

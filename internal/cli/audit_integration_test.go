@@ -199,3 +199,13 @@ func TestAudit_CountsFailedMessagesWithoutInbox(t *testing.T) {
 		"the inbox is not enabled in database \"t_", "Failed messages that wait: 2. If", "run the migration")
 	finish(t, command(pgtest.NewRole(t, url).URL, "audit"), nil).must(t, exitFailure, "wait: 0. The count is incomplete")
 }
+
+func TestAudit_ShowsNewestRecord(t *testing.T) {
+	t.Parallel()
+	url := newDatabase(t, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable,
+		`INSERT INTO messenger_inbox VALUES ('orders', '1', now() - interval '27.5 days'),
+		('orders', '2', now() - interval '20.5 days'), ('orders', '3', 'infinity'), ('mail', '1', now() - interval '9.5 days')`)
+	out := finish(t, command(url, "audit"), nil).must(t, exitDone).stdout
+	must.Contain(t, strings.Join(strings.Fields(out), " "),
+		"OLDEST RECORD NEWEST RECORD OR RENEWAL orders 27d ago 20d ago mail 9d ago 9d ago")
+}

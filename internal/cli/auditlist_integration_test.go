@@ -203,3 +203,24 @@ func TestAudit_PrintsEmptyListsInJSON(t *testing.T) {
 	must.Contain(t, finish(t, command(url, "audit", "-o", "json"), nil).stdout, `"transports": []`, `"queues": []`)
 	must.Equal(t, finish(t, command(url, "audit", "--list", "-o", "json"), nil).stdout, `{"messages": []}`+"\n")
 }
+
+func TestAuditList_NamesUnreadFailureQueues(t *testing.T) {
+	t.Parallel()
+	url := newDatabase(t, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable)
+	finish(t, command(url, "audit", "--list"), nil).must(t, exitDone, "Only this database was read.")
+
+	const unscanned = ", scan: false, redelivery: {maxAge: 3d}"
+	for failed, wantNote := range map[string]bool{
+		"type: amqp, redelivery: {maxAge: 3d}": true,
+		inRedis:                                true, // Its URL is not set.
+		inRedis + unscanned:                    true,
+		"type: doctrine, queue: {table: absent}" + unscanned: true,
+		inInboxDatabase:             false,
+		inInboxDatabase + unscanned: false,
+	} {
+		o := finish(t, command(url, "audit", "--list", "-f", writeManifest(t, withFailureQueue(failed))), nil)
+		must.Contain(t, o.stdout+o.stderr, "No messages to list.")
+		must.Equal(t, strings.Contains(o.stderr, `Not read: failure transport "failed"`), wantNote, failed, o.stderr)
+		must.Equal(t, strings.Contains(o.stderr, "Only this database"), false, failed)
+	}
+}

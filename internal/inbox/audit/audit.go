@@ -46,10 +46,13 @@ const (
 const countRecordsSQL = `
 SELECT count(*) FROM (SELECT FROM {table} WHERE "consumer" <> ALL ($1::text[]) LIMIT $2) AS records`
 
-const selectOldestSQL = `
-SELECT wanted.name, oldest.handled AT TIME ZONE 'UTC' FROM unnest($1::text[]) AS wanted (name),
+const selectEndsSQL = `
+SELECT wanted.name, oldest.handled AT TIME ZONE 'UTC', greatest(oldest.handled, newest.handled) AT TIME ZONE 'UTC'
+FROM unnest($1::text[]) AS wanted (name),
 LATERAL (SELECT "handled_at" AS handled FROM {table} WHERE "consumer" = wanted.name AND "handled_at" >= '0001-01-02'
-	ORDER BY "handled_at" LIMIT 1) AS oldest
+	ORDER BY "handled_at" LIMIT 1) AS oldest,
+LATERAL (SELECT max("handled_at") AS handled FROM {table} WHERE "consumer" = wanted.name
+	AND "handled_at" < '9999-12-31') AS newest
 ORDER BY 2, 1`
 
 const selectRecordsSQL = `
@@ -135,6 +138,8 @@ type Report struct {
 type Transport struct {
 	Name         string    `json:"name"`
 	OldestRecord time.Time `json:"oldestRecord"`
+	// NewestRecord is the last time that Symfony wrote a record or a run renewed one. The table does not say which.
+	NewestRecord time.Time `json:"newestRecord"`
 }
 
 // records holds the times of records, by message id and transport.
@@ -277,7 +282,7 @@ func (a *auditor) readTransports(
 			a.report.Table, maxTransports)
 	}
 	return limits.Read(ctx, a.conn, func(tx pgx.Tx) error {
-		a.report.Transports, err = a.readOldest(ctx, tx)
+		a.report.Transports, err = a.readEnds(ctx, tx)
 		return err
 	})
 }
@@ -285,9 +290,9 @@ func (a *auditor) readTransports(
 // now estimates the database's clock.
 func (a *auditor) now() time.Time { return a.report.Time.Add(time.Since(a.started)) }
 
-// readOldest returns each transport's oldest record. It omits a transport without one.
-func (a *auditor) readOldest(ctx context.Context, tx pgx.Tx) ([]Transport, error) {
-	rows, err := tx.Query(ctx, a.names.Replace(selectOldestSQL), a.transports)
+// readEnds returns each transport's oldest and newest record. It omits a transport without one.
+func (a *auditor) readEnds(ctx context.Context, tx pgx.Tx) ([]Transport, error) {
+	rows, err := tx.Query(ctx, a.names.Replace(selectEndsSQL), a.transports)
 	if err != nil {
 		return nil, err
 	}
@@ -334,7 +339,7 @@ func (a *auditor) flush(ctx context.Context) error {
 	anyFailed := slices.ContainsFunc(a.pending, func(m queuescan.Message) bool { return m.FailedIn != "" })
 	err := limits.Read(ctx, a.conn, func(tx pgx.Tx) (err error) {
 		if found, err = a.readRecords(ctx, tx); err == nil && anyFailed { // Only their verdicts depend on oldest.
-			oldest, err = a.readOldest(ctx, tx)
+			oldest, err = a.readEnds(ctx, tx)
 		}
 		return err
 	})
