@@ -18,7 +18,7 @@ import (
 // handler connection to verify.
 func TestConnections_AreBoundedPerDatabase(t *testing.T) {
 	t.Parallel()
-	const resources, limit = 30, 8 // see docs/guides/scaling.md
+	const resources, limit = 30, 8 // four resources at once, with up to two connections each
 	for _, name := range []string{"direct", "through PgBouncer"} {
 		t.Run(name, func(t *testing.T) {
 			server := pgtest.Run(t, pgtest.Options{}) // not shared: the resources create their tables in its default database

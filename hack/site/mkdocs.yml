@@ -41,7 +41,6 @@ nav:
   - Monitoring: docs/guides/monitoring.md
   - kubectl plugin: docs/guides/kubectl-plugin.md
   - Move, restore or reset: docs/guides/move.md
-  - Scaling: docs/guides/scaling.md
   - Runbook: docs/guides/runbook.md
 - Concepts:
   - Retention: docs/concepts/retention.md

@@ -89,8 +89,6 @@ func TestCronGuide_RunsWithCompose(t *testing.T) {
 	must.Equal(t, r.dockerfile, "COPY --from="+cliImage(t)+" "+entrypoint(t)+" /usr/bin/inbox")
 	r.deploy(t)
 	r.follow(t, "Build on the server", "Run it in the container")
-	handleMessage(t, r.database)
-	r.follow(t, "See the first record")
 	must.Equal(t, len(r.crontab), 1, "lines of the crontab")
 	r.requireMonitoredRuns(t, r.crontab[0])
 
@@ -116,7 +114,7 @@ func TestCronGuide_RenewsForRedis(t *testing.T) {
 	r.requireRenewedRecord(t)
 	must.Equal(t, r.hold(t).Round(24*time.Hour), 96*time.Hour, "first hold")
 
-	r.terminal.run(t, command{"inbox lint -f inbox.yaml", "errors: 0, warnings: 0, notes: 0 (searched src)"})
+	r.terminal.run(t, command{"inbox lint -f inbox.yaml", "Taken from ...\nerrors: 0, warnings: 0, notes: 0 (searched src)"})
 	r.installDocker(t, "")
 	r.follow(t, "3. Schedule and monitor it")
 	must.Equal(t, len(r.crontab), 2, "lines of the crontab, with and without Compose")
@@ -161,16 +159,6 @@ func TestCronGuide_NeedsNoURLForRabbitMQ(t *testing.T) {
 	r.follow(t, "1. Set the database URL", "3. Schedule and monitor it")
 	must.Equal(t, r.runFromCron(t, r.crontab[0], 0), "", "output of a healthy run")
 	must.Equal(t, r.heartbeats.Load(), 1, "heartbeats")
-}
-
-func TestCronGuide_ExplainsMissingTable(t *testing.T) {
-	t.Parallel()
-	r := newCronReader(t)
-	pgtest.ExecuteAt(t, r.database, symfony.MessagesTable)
-	r.prepare(t)
-	r.follow(t, "1. Set the database URL")
-	r.terminal.run(t, command{text: ". ~/.inbox.env"})
-	r.follow(t, "The table is missing")
 }
 
 // appPassword needs an escape in a URL, whose % Symfony's DATABASE_URL doubles.

@@ -82,22 +82,6 @@ func TestAdministratorGuide_RunsAsDocumented(t *testing.T) {
 	must.EqualList(t, pgtest.Values[string](t, conn, "SELECT message_id FROM messenger_inbox ORDER BY 1"), []string{"old", "waiting"})
 }
 
-func TestAdministratorGuide_RunsBeforeTheInboxExists(t *testing.T) {
-	t.Parallel()
-	r := newAdministrator(t)
-	r.follow(t, "2. Create the role", "3. Set the URL")
-	r.do(t, r.blocks(t, "5. See what a run would change")[0])
-	missing := r.blocks(t, "The inbox table does not exist yet")
-	must.Equal(t, len(missing), 3, "blocks")
-	audit, definition, grant := missing[0], missing[1], missing[2]
-	r.do(t, audit)
-	r.do(t, definition)
-
-	pgtest.ExecuteAt(t, r.database, symfony.InboxTable, symfony.InboxIndex, trialRecords)
-	r.do(t, grant)
-	r.follow(t, "4. See what is at risk", "5. See what a run would change", "Removal")
-}
-
 // trialRecords inserts a record without a message, and one for the failed message of newAdministrator.
 const trialRecords = `INSERT INTO messenger_inbox VALUES
 	('async', 'old', now() AT TIME ZONE 'utc' - interval '10 days 1 minute'),

@@ -1,4 +1,4 @@
-# A second manager for the resources labeled messaginginbox.dev/shard=a (docs/guides/scaling.md).
+# A second manager for the resources labeled messaginginbox.dev/shard=a (docs/getting-started/install.md).
 # List this component last: it copies the first manager as the other components leave it.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
