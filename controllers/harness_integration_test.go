@@ -180,7 +180,7 @@ func (s *harness) mustWarn(t *testing.T, reason string, wantText ...string) v1al
 	return warnings[i]
 }
 
-// acknowledge sets the annotation, as kubectl inbox acknowledge does, and reconciles.
+// acknowledge sets the acknowledge annotation, and reconciles.
 func (s *harness) acknowledge(t *testing.T, id string) {
 	t.Helper()
 	inbox := s.inbox.DeepCopy()

@@ -14,16 +14,13 @@ import (
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
-// Prune renews the records of waiting messages if o.Renewal is set, and then deletes the expired
-// records of the table, oldest first.
+// Prune renews the records of waiting messages if o.Renewal is set, writes the run's lease row, and then
+// deletes the expired records of the table, oldest first.
 //
-// It refuses to start unless the retention covers the required window and the table is an inbox that
-// the role can write. After any other problem with the table, the privileges or the clock, it renews
-// but refuses to delete. When ctx is canceled, the run stops after the current batch. If progress is
-// not nil, it is called after every batch.
-//
-// A manifest whose retention is refused still renews: its caller sets o.RenewOnly, which skips the
-// check of the retention and ends the run before it deletes.
+// It refuses to start unless the table is an inbox that the role can write. Unless o.RenewOnly is set, the
+// retention must also cover the required window. After any other problem with the table, the privileges
+// or the clock, it renews but refuses to delete. When ctx is canceled, the run stops after the current
+// batch. If progress is not nil, it is called after every batch.
 //
 // Prune needs exclusive use of conn. It returns an error if and only if the result is Failed; the
 // report then counts the records that were deleted before the failure.
@@ -115,7 +112,7 @@ func (r *run) delete(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	if !r.options.DryRun { // A trial must not keep a real run from deleting.
+	if !r.options.DryRun { // A dry run must not keep a real run from deleting.
 		unlock, lockErr := takeLock(ctx, r.session, r.table)
 		if errors.Is(lockErr, errAlreadyRunning) {
 			return cmp.Or(r.reportLockedOut(ctx), lockErr)
