@@ -18,7 +18,7 @@ func TestOutput_IsIndependentOfPassword(t *testing.T) {
 	t.Parallel()
 	target := pgtest.Shared(t).NewDatabase(t)
 	seedExpiredInbox(t, target, 30)
-	role := pgtest.NewRole(t, target, `GRANT SELECT, INSERT, DELETE ON messenger_inbox TO {role}`)
+	role := pgtest.NewRole(t, target, `GRANT SELECT, INSERT, UPDATE, DELETE ON messenger_inbox TO {role}`)
 	broker := brokers.RunRedis(t)
 	admin := broker.Client()
 	t.Cleanup(func() { _ = admin.Close() })
@@ -55,7 +55,7 @@ func TestOutput_IsIndependentOfPassword(t *testing.T) {
 			{"a trigger refuses", refuse, "DROP FUNCTION refuse CASCADE", password},
 			{
 				"without privileges", "REVOKE ALL ON messenger_inbox FROM {role}",
-				"GRANT SELECT, INSERT, DELETE ON messenger_inbox TO {role}", password,
+				"GRANT SELECT, INSERT, UPDATE, DELETE ON messenger_inbox TO {role}", password,
 			},
 			{"refused", "SELECT 1", "SELECT 1", "another-0-Word"},
 		} {

@@ -237,12 +237,13 @@ func TestRun_AcceptsYearWithoutManifest(t *testing.T) {
 }
 
 func TestRun_ReportsRedisGroupsOnOneStream(t *testing.T) {
-	const keeps = "?delete_after_ack=0"
+	const keeps = "?delete_after_ack=0&delete_after_reject=0"
 	for _, test := range []struct{ a, b, want string }{
 		{"messages", "messages/failed", transportsShareQueue.ID},
 		{"messages" + keeps, "messages/failed", transportsShareQueue.ID},
 		{"messages", "messages/failed" + keeps, transportsShareQueue.ID},
 		{"messages" + keeps, "messages/symfony" + keeps, transportsShareQueue.ID},
+		{"messages?delete_after_ack=0", "messages/failed?delete_after_ack=0", transportsShareQueue.ID},
 		{"messages" + keeps, "messages/failed" + keeps, ""},
 		{"messages", "failed", ""},
 	} {

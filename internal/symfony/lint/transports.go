@@ -83,7 +83,8 @@ var transportsShareQueue = &Rule{
 	ID:       "transports-share-queue",
 	Severity: Error,
 	Summary:  "Two transports consume one queue, so a message can be handled once under each name.",
-	Fix:      "Give each transport its own queue, with the option queue_name, queues, stream or tube_name.",
+	Fix: "Give each transport its own queue, with the option queue_name, queues or tube_name. " +
+		"For Redis, change the first part of the DSN's path, as in redis://host/failed.",
 	check: func(s *subject, report reporter) {
 		consumers := map[string][]*messenger.Transport{}
 		for _, t := range s.Transports {
@@ -96,15 +97,16 @@ var transportsShareQueue = &Rule{
 }
 
 // checkQueueShared reports the first of the other consumers of t's queue that conflicts with t. Redis groups
-// can share a stream, but not while one of them deletes the messages that it acknowledges.
+// can share a stream, but not while one of them deletes the messages that it has handled.
 func checkQueueShared(t *messenger.Transport, others []*messenger.Transport, report reporter) {
 	for _, other := range others {
 		switch {
 		case t.Group() == other.Group():
 			report(t.DSN.At, "%q shares a queue with %q", t.Name, other.Name)
 			return
-		case t.DeletesAfterAck() || other.DeletesAfterAck():
-			report(t.DSN.At, "%q is only another group on the stream of %q, which Symfony refuses with delete_after_ack",
+		case t.DeletesEntries() || other.DeletesEntries():
+			report(t.DSN.At, "%q is only another group on the stream of %q, "+
+				"which Symfony refuses with delete_after_ack or delete_after_reject",
 				t.Name, other.Name)
 			return
 		}

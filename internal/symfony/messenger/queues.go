@@ -35,8 +35,10 @@ func (t *Transport) Group() string {
 	return t.optionOr("group", "symfony").text
 }
 
-// DeletesAfterAck reports whether a Redis transport is known to delete acknowledged messages.
-func (t *Transport) DeletesAfterAck() bool { return t.optionOr("delete_after_ack", "true").IsTrue() }
+// DeletesEntries reports whether a Redis transport is known to delete acknowledged or rejected messages.
+func (t *Transport) DeletesEntries() bool {
+	return t.optionOr("delete_after_ack", "true").IsTrue() || t.optionOr("delete_after_reject", "true").IsTrue()
+}
 
 // queueKey identifies a queue on its broker. Only Doctrine sets table.
 type queueKey struct{ name, table string }
