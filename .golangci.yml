@@ -147,6 +147,7 @@ linters:
         api:
           list-mode: lax
           files: ["**/api/**"]
+          allow: [github.com/messaginginbox/operator/internal/display] # formats durations, with the standard library alone
           deny:
             - {pkg: github.com/messaginginbox/operator/internal, desc: the API must be importable without the operator}
             - {pkg: github.com/messaginginbox/operator/controllers, desc: the API must be importable without the operator}
