@@ -86,7 +86,8 @@ func TestPrune_KeepsRecordsOfPartitionPendingDetach(t *testing.T) {
 		t.Skip("this version detaches in one transaction")
 	}
 	i := newInbox(t)
-	i.partitioned("HASH (message_id)", fourByHash...)
+	// The lease row's id is random. With hash partitions, it could belong to the one that leaves.
+	i.partitioned("RANGE (message_id)", "FOR VALUES FROM ('4') TO (MAXVALUE)", "FOR VALUES FROM (MINVALUE) TO ('4')")
 	i.fill(3000, week+time.Hour)
 	reader, other := i.connect(i.url), i.connect(i.url)
 	pgtest.Execute(t, reader, "BEGIN", "SELECT FROM messenger_inbox")
