@@ -80,6 +80,10 @@ type message struct {
 	// seen is true if a scan saw the message in its current queue. unseenRedispatch is true if it has been
 	// redispatched without that since a scan last saw it.
 	seen, unseenRedispatch bool
+	// gaps counts the pauses and the series of scans that have missed it, since a scan last saw it.
+	// inPause is true if the last of them is a pause.
+	gaps    int
+	inPause bool
 }
 
 func (m *message) id() string { return fmt.Sprintf("%032x", m.row) }
@@ -153,11 +157,14 @@ func (m *renewalModel) play() error {
 	for ; m.now < busyPeriod; m.advance() {
 		m.exec("DELETE FROM messenger_inbox WHERE consumer = ANY ($1) AND handled_at < now() - $2::interval",
 			m.options.Transports, m.applicationPeriod)
+		m.dropMessagesBeyondDeadline()
 		if err := m.checkRecords("Symfony's GC"); err != nil {
 			return err
 		}
 		m.runWorkers()
-		if m.operatorDown() {
+		paused := m.operatorDown()
+		m.countGaps(paused)
+		if paused {
 			m.missedRuns++
 			continue
 		}
@@ -167,6 +174,33 @@ func (m *renewalModel) play() error {
 		}
 	}
 	return nil
+}
+
+// countGaps updates message.gaps for this step.
+func (m *renewalModel) countGaps(paused bool) {
+	for _, msg := range m.messages {
+		visible := msg.queue == "failed" || m.workQueue == redelivery.Doctrine
+		switch {
+		case visible && !paused:
+			msg.gaps = 0
+		case msg.gaps == 0 || msg.inPause != paused:
+			msg.gaps++
+		}
+		msg.inPause = paused
+	}
+}
+
+// dropMessagesBeyondDeadline forgets the messages that have lost their records to Symfony's GC in a way that
+// the deadline does not cover. It covers one pause and one trip; see "Repeated pauses" in the contract.
+func (m *renewalModel) dropMessagesBeyondDeadline() {
+	ids := m.recordIDs()
+	m.messages = slices.DeleteFunc(m.messages, func(msg *message) bool {
+		dropped := msg.gaps > 2 && !slices.Contains(ids, msg.id())
+		if dropped {
+			m.exec("DELETE FROM messenger_messages WHERE id = $1", msg.row)
+		}
+		return dropped
+	})
 }
 
 // playEvasion plays the worst case that the rule allows. After one scan has seen a message, the operator is

@@ -12,7 +12,7 @@ import (
 // The seeds of make test-all. Add the seed of every failure that a random run finds.
 var (
 	fixedEpisodeSeeds = []uint64{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 191120582088}
-	fixedRenewalSeeds = []uint64{1}
+	fixedRenewalSeeds = []uint64{1, 689843921291}
 )
 
 // If either of these environment variables is set, consecutive seeds replace the fixed seeds.
