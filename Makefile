@@ -204,8 +204,8 @@ SOAK ?= 10
 faults: ## Test deduplication under faults on RabbitMQ, Redis and Doctrine (SOAK=200 runs longer).
 	go run ./test/faults --soak $(SOAK)
 
-# Random transport topologies per soak test.
-SOAK_TOPOLOGIES ?= 300000
+# Random transport topologies per soak test, at about 50 per second for all tests together.
+SOAK_TOPOLOGIES ?= 100000
 
 # Random pruner episodes per soak, at about one per second.
 SOAK_EPISODES ?= 1000
