@@ -8,8 +8,8 @@ resources:
 patches:
 - target: {kind: ClusterRole, name: messaging-inbox-manager}
   patch: |-
-    - {op: test, path: /rules/2/resources/0, value: secrets}
-    - {op: remove, path: /rules/2}
+    - {op: test, path: /rules/1/resources/0, value: secrets}
+    - {op: remove, path: /rules/1}
 - target: {kind: Deployment, labelSelector: app.kubernetes.io/component=manager}
   patch: |-
     - {op: add, path: /spec/template/spec/containers/0/args/-, value: --watch-secrets=false}
