@@ -32,22 +32,17 @@ With '-o json', standard output has one object. Progress, warnings and errors go
 result, such as 'messages' and 'inboxes', are '[]' if they are empty. Optional details, such as 'warnings', are omitted.
 `, "'", "`")
 
-// commandPage documents programs and their commands. The overview follows their lists of commands.
-func commandPage(overview string, programs ...*cobra.Command) string {
-	var lists, details strings.Builder
-	heading := "#"
-	for _, program := range programs {
-		fmt.Fprintf(&lists, "%s %s\n\n%s\n\n| Command | Description |\n|---|---|\n",
-			heading, program.CommandPath(), cmp.Or(program.Long, program.Short))
-		heading = "\n##"
-		for _, command := range program.Commands() {
-			if command.IsAvailableCommand() {
-				fmt.Fprintf(&lists, "| %s | %s |\n", commandLink(command), command.Short)
-				details.WriteString(commandSection(command))
-			}
+// commandPage documents a program and its commands. The overview follows the list of commands.
+func commandPage(program *cobra.Command, overview string) string {
+	var list, details strings.Builder
+	fmt.Fprintf(&list, "# %s\n\n%s\n\n| Command | Description |\n|---|---|\n", program.CommandPath(), cmp.Or(program.Long, program.Short))
+	for _, command := range program.Commands() {
+		if command.IsAvailableCommand() {
+			fmt.Fprintf(&list, "| %s | %s |\n", commandLink(command), command.Short)
+			details.WriteString(commandSection(command))
 		}
 	}
-	return lists.String() + overview + details.String()
+	return list.String() + overview + details.String()
 }
 
 func commandSection(command *cobra.Command) string {

@@ -13,9 +13,6 @@ func lintPage() string {
 	page.WriteString("# Lint rules\n\n`inbox lint` applies these rules. Skip one with `--ignore RULE`.\n")
 	for _, rule := range lint.Rules() {
 		fmt.Fprintf(&page, "\n## %s\n\n%s\n\n- Severity: %s\n- Fix: %s\n", rule.ID, rule.Summary, rule.Severity, rule.Fix)
-		for _, cause := range rule.Causes {
-			fmt.Fprintf(&page, "- Skipped while [%[1]s](#%[1]s) is reported.\n", cause.ID)
-		}
 	}
 	return page.String()
 }

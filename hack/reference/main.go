@@ -34,8 +34,8 @@ func run(args []string) error {
 	pages := map[string]string{
 		"lint.md":           lintPage(),
 		"api.md":            api,
-		"inbox.md":          commandPage(scriptingSection, cli.NewRootCommand(), cli.NewPluginCommand()),
-		"inbox-operator.md": commandPage("", operator.NewCommand()),
+		"inbox.md":          commandPage(cli.NewRootCommand(), scriptingSection),
+		"inbox-operator.md": commandPage(operator.NewCommand(), ""),
 	}
 	if err := os.MkdirAll(args[0], 0o755); err != nil {
 		return err
