@@ -41,7 +41,7 @@ func TestConnectionGuides_RunAsDocumented(t *testing.T) {
 	terminal.run(t, command{text: `export KUBECONFIG=kubeconfig KUBECACHEDIR=cache PATH="$KUBEBUILDER_ASSETS:$PATH"`})
 	terminal.run(t, command{text: fmt.Sprintf("FAILED_DSN='%s/failed' QUEUE_DATABASE_URL='%s'", redis.URL(), migratedURL)})
 
-	for _, m := range search(t, fragmentBlock, queuesGuide, retentionPage) {
+	for _, m := range search(t, fragmentBlock, databaseGuide, queuesGuide, retentionPage) {
 		write("inbox.yaml", completeFragment(t, m.text))
 		terminal.run(t, command{text: "kubectl apply --dry-run=server -f inbox.yaml"})
 	}

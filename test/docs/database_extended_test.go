@@ -14,10 +14,9 @@ import (
 
 func TestDatabaseGuide_IndexEnforcesBusinessKey(t *testing.T) {
 	t.Parallel()
-	const guide = "docs/guides/database.md"
-	manifest := search(t, manifestBlock, guide)[0].text
-	key := search(t, "(?s)## Business keys.*?```yaml\nspec:\n(.*?)```", guide)[0].text
-	createIndex := search(t, "(?s)## Business keys.*?```sql(.*?)```", guide)[0].text
+	manifest := search(t, manifestBlock, databaseGuide)[0].text
+	key := search(t, "(?s)## Business keys.*?```yaml\nspec:\n(.*?)```", databaseGuide)[0].text
+	createIndex := search(t, "(?s)## Business keys.*?```sql(.*?)```", databaseGuide)[0].text
 
 	url := pgtest.Run(t, pgtest.Options{}).NewDatabase(t)
 	pgtest.ExecuteAt(t, url, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable,

@@ -17,6 +17,8 @@ import (
 // root is the repository's directory. All other paths in this package are relative to it.
 const root = "../.."
 
+const runbook = "docs/guides/runbook.md"
+
 func TestPages_CiteExistingTests(t *testing.T) {
 	t.Parallel()
 	tests := testNames(t)

@@ -32,7 +32,7 @@ spec:
 // TestConnectionGuides_RunAsDocumented also submits these fragments to an API server.
 func TestPages_ShowFragmentsThatPassCheck(t *testing.T) {
 	t.Parallel()
-	for _, m := range search(t, fragmentBlock, queuesGuide, retentionPage) {
+	for _, m := range search(t, fragmentBlock, databaseGuide, queuesGuide, retentionPage) {
 		t.Run(m.file, func(t *testing.T) {
 			t.Parallel()
 			runWithManifest(t, completeFragment(t, m.text), command{text: "inbox check -f inbox.yaml"})

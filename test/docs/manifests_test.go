@@ -11,13 +11,13 @@ import (
 // manifestBlock matches a YAML block that is a complete MessagingInbox, after any comment lines.
 const manifestBlock = "```yaml\n((?:#.*\n)*apiVersion: messaginginbox(?s:.*?))```"
 
-const queuesGuide = "docs/guides/queues.md"
+const (
+	databaseGuide = "docs/guides/database.md"
+	queuesGuide   = "docs/guides/queues.md"
+)
 
 // connectionGuides need servers. TestConnectionGuides_RunAsDocumented runs their commands.
-var connectionGuides = []string{
-	"docs/guides/database.md",
-	queuesGuide,
-}
+var connectionGuides = []string{databaseGuide, queuesGuide}
 
 // Readers copy manifests, so each must be valid and have a safe retention.
 func TestPages_ShowManifestsThatPassCheck(t *testing.T) {

@@ -17,8 +17,6 @@ import (
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
-const contractPage = "docs/concepts/contract.md"
-
 // leasedInbox is an application's database, and a terminal in which the CLI uses it. The inbox has 1,000
 // records that are 40 days old. The message of the first waits in the failure queue.
 type leasedInbox struct {
@@ -128,7 +126,7 @@ func TestContract_ShorterPeriodWins(t *testing.T) {
 	must.Equal(t, i.records(t), 2, "records after a run with a period of 30 days")
 }
 
-func TestContract_OnlyPlainRestoreCollidesOnLease(t *testing.T) {
+func TestRunbook_OnlyPlainRestoreCollidesOnLease(t *testing.T) {
 	t.Parallel()
 	i := newLeasedInbox(t)
 	i.use(t, smallTableManifest(t), "orders")
@@ -136,14 +134,14 @@ func TestContract_OnlyPlainRestoreCollidesOnLease(t *testing.T) {
 	i.terminal.run(t, command{text: `URL="$INBOX_DATABASE_URL"; pg_dump --format=custom --file=backup.dump "$URL"`})
 	pgtest.ExecuteAt(t, i.url, "DELETE FROM messenger_inbox WHERE consumer = 'async'")
 
-	failure := search(t, "fails with `(.*?)`", contractPage)[0].text
+	failure := search(t, "fails with `(duplicate.*?)`", runbook)[0].text
 	i.terminal.run(t, command{
 		text:   `! pg_restore --data-only --table=messenger_inbox --dbname="$URL" backup.dump`,
 		output: "... " + failure + " ...\n...(" + lease.TransportName + ", ...\n...",
 	})
 	must.Equal(t, i.records(t), 0, "records after a plain restore")
 
-	i.terminal.run(t, command{text: search(t, "(?s)```sh\n([^`]*pg_restore[^`]*)```", "docs/guides/runbook.md")[0].text})
+	i.terminal.run(t, command{text: search(t, "(?s)```sh\n([^`]*pg_restore[^`]*)```", runbook)[0].text})
 	must.Equal(t, i.records(t), 1000, "records after the runbook's command")
 }
 

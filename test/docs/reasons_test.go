@@ -15,7 +15,7 @@ const reasonPattern = `(?:(?i:reason|result)\w*(?: +\w+)? *(?::=|=|:) +|EventTyp
 // searches all product code, not a list of files. The drill is left out, because it explains its own results.
 func TestRunbook_ExplainsEveryReason(t *testing.T) {
 	t.Parallel()
-	explained := explainedIn(t, "docs/guides/runbook.md")
+	explained := explainedIn(t, runbook)
 	sources := slices.Concat(files(t, "api", ".go"), files(t, "controllers", ".go"), files(t, "internal", ".go"))
 	sources = slices.DeleteFunc(sources, func(path string) bool {
 		return strings.HasSuffix(path, "_test.go") || strings.Contains(path, "internal/inbox/drill/")

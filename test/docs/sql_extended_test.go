@@ -37,7 +37,7 @@ func TestUninstallSQL_DeletesOnlyLeases(t *testing.T) {
 
 func TestRemovedTransportSQL_DeletesOnlyItsRecords(t *testing.T) {
 	t.Parallel()
-	statement := search(t, "(?s)### UncoveredRecords.*?```sql(.*?)```", "docs/guides/runbook.md")[0].text
+	statement := search(t, "(?s)### UncoveredRecords.*?```sql(.*?)```", runbook)[0].text
 	conn := pgtest.Connect(t, pgtest.Run(t, pgtest.Options{}).NewDatabase(t))
 	pgtest.Execute(t, conn, symfony.InboxTable,
 		`INSERT INTO messenger_inbox SELECT unnest('{mail,mail_v2,messaginginbox.lease,orders}'::text[]), '1', now()`, statement)
