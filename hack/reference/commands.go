@@ -23,7 +23,7 @@ A code means the same in every command. The description of a command gives its e
 |---|---|---|
 | 0 | The command did its work. | All |
 | 1 | An error occurred, or the command found a problem: a message at risk, a failed check or drill, or a lint error. | All |
-| 3 | A time limit or a signal ended the command, and work is left. | 'inbox prune', 'kubectl inbox prune' |
+| 3 | The run ended early, for example at its time limit, and work is left. | 'inbox prune', 'kubectl inbox prune' |
 | 4 | The command refused to delete records or to change the table. | 'inbox prune', 'inbox migrate', 'kubectl inbox prune' |
 
 ## JSON output

@@ -45,10 +45,10 @@ If the operator manages the table, use "kubectl inbox prune NAME --now".
 
 Exit code 0: done. Except in a dry run, every queue that the manifest lets the
 command scan was read, and the records that were due are renewed, so a monitor
-can rely on this code. 3: stopped by spec.pruning.maxDuration or a signal, with
-work left. 4: deletion is refused; records are still renewed if possible. 1: an
-error, a failed scan, a missed renewal deadline, or a resource that would
-not be Ready.`,
+can rely on this code. 3: the run ended early with work left, for example at
+spec.pruning.maxDuration. 4: deletion is refused; records are still renewed if
+possible. 1: an error, a failed scan, a missed renewal deadline, or a resource
+that would not be Ready.`,
 		Example: `  inbox prune -f inbox.yaml --dry-run
   INBOX_QUEUE_FAILED_URL=redis://redis/failed inbox prune -f inbox.yaml`,
 		Args: noResource("prune %s --now"),

@@ -54,8 +54,8 @@ works while spec.pruning.suspend is true.
 
 ` + requestHelp + `
 
-Exit code 0: the run completed. 3: the run reached its time limit, or --timeout
-expired. 4: pruning was refused. 1: an error or a failed scan of the
+Exit code 0: the run completed. 3: the run ended early with work left, or
+--timeout expired. 4: pruning was refused. 1: an error or a failed scan of the
 queues.`,
 		Example: `  kubectl inbox prune orders -n shop --dry-run
   kubectl inbox prune orders -n shop --now`,
