@@ -32,12 +32,10 @@ var (
 	cellEscaper   = strings.NewReplacer("\n", " ", "|", `\|`, "<", "&lt;", "*", `\*`)
 	anchorEscaper = strings.NewReplacer(".", "", "[]", "")
 	secretRefPath = regexp.MustCompile(`[sS]ecretRef(s\[\])?$`)
-	// The objects within a part of the status are mostly the operator's bookkeeping.
-	nestedStatusPath = regexp.MustCompile(`^status\..+\.`)
 )
 
 // apiPage documents the spec and status of a CRD, with one table per object. All Secret
-// references share one table, and the objects within a part of the status have none.
+// references share one table. The objects in the status are left to kubectl explain.
 func apiPage(definition []byte) (string, error) {
 	var crd apiextensionsv1.CustomResourceDefinition
 	if err := yaml.Unmarshal(definition, &crd); err != nil {
@@ -53,7 +51,7 @@ func apiPage(definition []byte) (string, error) {
 		sections("Secret references", secretRef) +
 		"\nThe Secret must be in the resource's namespace. A reference that is marked \"name only\" has no `key`.\n" +
 		sections("status", root.Properties["status"]) +
-		"\nFor the fields of a nested object, use `kubectl explain`, as in `kubectl explain inbox.status.pruning.lastRun`.\n", nil
+		"\n`kubectl explain` describes the fields of each object, as in `kubectl explain inbox.status.renewal`.\n", nil
 }
 
 // sections returns the section of an object, followed by those of its nested objects.
@@ -87,7 +85,7 @@ func describeType(path string, field schema, nested *strings.Builder) string {
 			return link + " (name only)"
 		}
 		return link
-	case nestedStatusPath.MatchString(path) && len(field.Properties) > 0:
+	case len(field.Properties) > 0 && strings.HasPrefix(path, "status."):
 		return "object"
 	case len(field.Properties) > 0:
 		nested.WriteString(sections(path, field))

@@ -34,7 +34,7 @@ type Rule struct {
 	MaxPause time.Duration `json:"maxPause,omitempty"`
 }
 
-// Spacing returns the least time between two marks. It exceeds the window by at least one threshold.
+// Spacing returns the least time between two marks. It exceeds the longest trip by at least one threshold.
 func (r Rule) Spacing() time.Duration { return roundUp(r.Required) - r.Threshold }
 
 // Keep returns the age below which no run of any manifest may delete a record.

@@ -69,7 +69,7 @@ var resourceMetrics = []metric[Snapshot]{
 	{"pruned_rows_total", func(s *Snapshot) *float64 { return count(&s.Pruning.RowsDeleted) },
 		"Records that the operator has pruned since the resource was created."},
 	{"prune_behind_since_timestamp_seconds", func(s *Snapshot) *float64 { return unix(s.Pruning.BehindSince) },
-		"End of the first of the consecutive runs that reported lastingHold. Absent if the last run did not, or if suspended."},
+		"End of the first of the consecutive runs that reported a lasting hold. Absent if the last run did not, or if suspended."},
 	{"prune_last_duration_seconds", func(s *Snapshot) *float64 { return seconds(s.Pruning.LastDuration) },
 		"Duration of the last pruning run."},
 	{"prune_last_end_timestamp_seconds", func(s *Snapshot) *float64 { return unix(s.Pruning.LastEnd) },
