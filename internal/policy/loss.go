@@ -180,7 +180,8 @@ func recordsLost(in *inputs, loss *v1alpha1.LossStatus, scan *v1alpha1.ScanResul
 	const audit = "After a loss or a restore, only the verdict handled of inbox audit --list is an answer."
 	id := lossID(loss)
 	fact := fmt.Sprintf("Table %s lost records of messages that were handled before %s.", tableName(in), instantText(loss.FoundAt.Time))
-	remedy := "Unless this was intended, pause the workers and restore the records from a backup."
+	// After a restore of the whole database, the lost records would make workers skip work that was undone.
+	remedy := "Unless the whole database was reset or restored, pause the workers and restore the records from a backup."
 	if previous := previousTable(in, loss); previous != "" {
 		fact = fmt.Sprintf("The spec now names table %s, which lacks the records of table %s.", tableName(in), previous)
 		remedy = revertOrMove

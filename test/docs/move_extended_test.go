@@ -107,6 +107,22 @@ func TestMoveGuide_TrialNeedsNoStep(t *testing.T) {
 	must.Equal(t, i.leaseRows(t), 1, "lease rows after eight days")
 }
 
+func TestMoveGuide_RestoreRevertsRecordsAndRunRenewsThem(t *testing.T) {
+	t.Parallel()
+	i := newLeasedInbox(t)
+	i.use(t, smallTableManifest(t), "orders")
+	i.terminal.run(t, command{text: `URL="$INBOX_DATABASE_URL"; pg_dump --format=custom --file=backup.dump "$URL"`})
+	i.prune(t)
+	pgtest.ExecuteAt(t, i.url, `INSERT INTO messenger_inbox VALUES ('async', 'after the backup', now())`)
+
+	i.terminal.run(t, command{text: search(t, "`(pg_restore [^`]*)`", "docs/guides/move.md")[0].text})
+	i.prune(t)
+
+	const recent = `SELECT string_agg(message_id, ', ') FROM messenger_inbox
+		WHERE consumer = 'async' AND handled_at > now() - interval '1 day'`
+	must.Equal(t, pgtest.ValueAt[string](t, i.url, recent), "1", "only the waiting message has a recent record")
+}
+
 func TestContract_ShorterPeriodWins(t *testing.T) {
 	t.Parallel()
 	i := newLeasedInbox(t)
