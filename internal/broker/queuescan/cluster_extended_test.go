@@ -32,12 +32,16 @@ func TestScan_ReadsRedisCluster(t *testing.T) {
 		t.Fatal("both keys are on one node")
 	}
 	for _, node := range cluster.Nodes() {
-		redisDo(t, node, "ACL SETUSER reader on >hunter2 "+readCommands+" +cluster|slots", "ACL SETUSER blind on >hunter2 "+readCommands)
+		redisDo(t, node,
+			"ACL SETUSER shards on >hunter2 "+readCommands+" +cluster|shards",
+			"ACL SETUSER slots on >hunter2 "+readCommands+" +cluster|slots",
+			"ACL SETUSER blind on >hunter2 "+readCommands)
 	}
 	list := func(login string) string { return "redis://" + login + strings.Join(addresses, ",redis://") }
 	for name, dsn := range map[string]string{
 		"all nodes":                      list(""),
-		"all nodes with ACL user":        list("reader:hunter2@"),
+		"user with only CLUSTER SHARDS":  list("shards:hunter2@"),
+		"user with only CLUSTER SLOTS":   list("slots:hunter2@"),
 		"host options":                   "redis:?host[" + strings.Join(addresses, "]&host[") + "]",
 		"single host option":             "redis:?host[" + delayed.Address() + "]",
 		"single node with redis_cluster": delayed.URL() + "?redis_cluster=1",
@@ -54,8 +58,8 @@ func TestScan_ReadsRedisCluster(t *testing.T) {
 		missing.Place.Queue = "nothing"
 		expectFailure(t, missing, "stream nothing", "does not exist")
 	})
-	t.Run("CLUSTER SLOTS denied", func(t *testing.T) {
-		expectFailure(t, redisTarget(t, list("blind:hunter2@"), nil), "+cluster|slots")
+	t.Run("cluster commands denied", func(t *testing.T) {
+		expectFailure(t, redisTarget(t, list("blind:hunter2@"), nil), "+cluster|shards")
 	})
 	refused := "redis://" + strings.Join(addresses, ",") + ": the connection was refused"
 	t.Run("one node down", func(t *testing.T) {
@@ -86,6 +90,11 @@ func TestScan_ReadsRedisClusterOverTLS(t *testing.T) {
 		redisDo(t, node, "CLUSTER DELSLOTS 0")
 	}
 	expectFailure(t, redisTarget(t, dsn, certificate), "slots have no node", "redis-cli cluster info")
+}
+
+func TestScan_RefusesClusterWithTooManyShards(t *testing.T) {
+	seed := hostile.Run(t, hostile.RedisCluster())["501 shards"]
+	expectFailure(t, redisTarget(t, "redis://"+seed+"?redis_cluster=1", nil), "reports 501 nodes, but at most 500")
 }
 
 func TestScan_RefusesClusterNodeOutsideAllowedHosts(t *testing.T) {

@@ -172,7 +172,7 @@ func missingColumn(message string) string {
 // The commands and error codes that may appear in messages. Other server text is never displayed.
 var (
 	deniedCommand = regexp.MustCompile(
-		`'(xinfo|xinfo\|groups|xpending|xrange|zrevrange|cluster|cluster\|slots|command|select)' command`)
+		`'(xinfo|xinfo\|groups|xpending|xrange|zrevrange|cluster|cluster\|shards|cluster\|slots|command|select)' command`)
 	redisCode = regexp.MustCompile(`^(LOADING|BUSY|MASTERDOWN|MISCONF|OOM|READONLY|TRYAGAIN|DENIED)\b`)
 )
 

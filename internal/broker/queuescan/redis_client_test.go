@@ -2,6 +2,7 @@ package queuescan
 
 import (
 	"context"
+	"fmt"
 	"testing"
 
 	"github.com/redis/go-redis/v9"
@@ -20,4 +21,21 @@ func TestNewRedis_RecoversFromPanic(t *testing.T) {
 		err := client.XRange(t.Context(), "failed", "-", "+").Err()
 		must.Fail(t, explain(target, err), "redis://127.0.0.1:1: the response is invalid")
 	}
+}
+
+// The library uses CLUSTER SLOTS only if CLUSTER SHARDS fails, and then reports the first error.
+func TestLimitNodes_RefusesTooManyNodesInSlots(t *testing.T) {
+	var nodes []redis.ClusterNode
+	for port := range maxClusterNodes + 1 {
+		nodes = append(nodes, redis.ClusterNode{Addr: fmt.Sprintf("redis:%d", port)})
+	}
+	command := redis.NewClusterSlotsCmd(t.Context())
+	process := limitNodes(func(context.Context, redis.Cmder) error { return nil })
+
+	command.SetVal([]redis.ClusterSlot{{Nodes: nodes[1:]}, {Nodes: nodes[1:]}})
+	must.Succeed(t, process(t.Context(), command))
+
+	command.SetVal([]redis.ClusterSlot{{Nodes: nodes}})
+	must.Fail(t, process(t.Context(), command), "reports 501 nodes")
+	must.Fail(t, command.Err(), "reports 501 nodes")
 }

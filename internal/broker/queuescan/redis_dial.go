@@ -177,24 +177,39 @@ const maxClusterNodes = 500
 // limitNodes enforces maxClusterNodes before the library creates a client for each node.
 func limitNodes(next redis.ProcessHook) redis.ProcessHook {
 	return func(ctx context.Context, command redis.Cmder) error {
-		err := next(ctx, command)
-		slots, isMap := command.(*redis.ClusterSlotsCmd)
-		if err != nil || !isMap {
+		if err := next(ctx, command); err != nil {
 			return err
 		}
-		nodes := map[string]bool{}
-		for _, slot := range slots.Val() {
+		if nodes := reportedNodes(command); nodes > maxClusterNodes {
+			command.SetErr(&egress.ResponseError{Problem: fmt.Sprintf("the cluster reports %d nodes, "+
+				"but at most %d are supported: check that the URL names the right server",
+				nodes, maxClusterNodes)})
+			return command.Err()
+		}
+		return nil
+	}
+}
+
+// reportedNodes counts the nodes in a reply to CLUSTER SHARDS, or to CLUSTER SLOTS, which the library
+// uses as a fallback. It returns 0 for any other command.
+func reportedNodes(command redis.Cmder) int {
+	switch command := command.(type) {
+	case *redis.ClusterShardsCmd:
+		nodes := 0
+		for _, shard := range command.Val() {
+			nodes += len(shard.Nodes)
+		}
+		return nodes
+	case *redis.ClusterSlotsCmd:
+		addresses := map[string]bool{} // A node is listed once for each of its slot ranges.
+		for _, slot := range command.Val() {
 			for _, node := range slot.Nodes {
-				nodes[node.Addr] = true
+				addresses[node.Addr] = true
 			}
 		}
-		if len(nodes) <= maxClusterNodes {
-			return nil
-		}
-		slots.SetErr(&egress.ResponseError{Problem: fmt.Sprintf("the cluster reports %d nodes, "+
-			"but at most %d are supported: check that the URL names the right server",
-			len(nodes), maxClusterNodes)})
-		return slots.Err()
+		return len(addresses)
+	default:
+		return 0
 	}
 }
 

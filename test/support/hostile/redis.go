@@ -92,7 +92,17 @@ func RedisCluster() map[string]Behavior {
 		}
 		return redisServer(func(_ context.Context, c net.Conn) { send(c, reply.Bytes()) })
 	}
+	// shards returns a server whose CLUSTER SHARDS reply lists the given number of masters.
+	shards := func(nodes int) Behavior {
+		const master = "*8\r\n+ip\r\n+127.0.0.2\r\n+port\r\n:%d\r\n+role\r\n+master\r\n+health\r\n+online\r\n"
+		reply := fmt.Appendf(nil, "*%d\r\n", nodes)
+		for i := range nodes {
+			reply = fmt.Appendf(reply, "*4\r\n+slots\r\n*2\r\n:%d\r\n:%d\r\n+nodes\r\n*1\r\n"+master, i, i, i+1)
+		}
+		return redisServer(func(_ context.Context, c net.Conn) { send(c, reply) })
+	}
 	return map[string]Behavior{
+		"501 shards":        shards(501),
 		"too many nodes":    slots(15000, func(i int) string { return fmt.Sprintf("127.1.%d.%d", i>>8, i&255) }),
 		"node at 127.0.0.2": slots(1, func(int) string { return "127.0.0.2" }),
 		"invalid node host": slots(1, func(int) string { return "call " + Banner + "\nnow" }),
