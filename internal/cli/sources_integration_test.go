@@ -149,3 +149,14 @@ func TestPrune_TreatsOtherRedisDatabaseAsOtherQueue(t *testing.T) {
 	must.Contain(t, run("?dbindex=1", "audit", "--list").stdout, `"`+string(audit.Unknown)+`"`)
 	must.Equal(t, len(leaseRows(t, url)), 2, "lease rows with database 1")
 }
+
+func TestPrune_KeepsMarksWhenLoginOfQueueChanges(t *testing.T) {
+	t.Parallel()
+	url, queues := seedInbox(t, pgtest.Shared(t).NewDatabase(t)), seedTable(t, pgtest.Shared(t).NewDatabase(t))
+	for range 3 {
+		login := pgtest.NewRole(t, queues, "GRANT SELECT ON messenger_messages TO {role}")
+		pruneWith(t, url, withFailureQueue(inOtherDatabase), "INBOX_QUEUE_FAILED_URL="+login.URL).must(t, exitDone)
+		backdate.Leases(t, url, 3*day)
+	}
+	mustHaveRecords(t, url, 1, 1)
+}

@@ -45,7 +45,10 @@ type Config struct {
 }
 
 // String is the redacted target: `host:port/database as user`.
-func (c Config) String() string {
+func (c Config) String() string { return display.OneLine(c.Address() + " as " + c.User()) }
+
+// Address identifies the database whatever the login: `host:port/database`.
+func (c Config) Address() string {
 	hosts := c.hosts()
 	ports := strings.Split(c.settings["port"], ",")
 	addresses := make([]string, len(hosts))
@@ -55,8 +58,7 @@ func (c Config) String() string {
 		}
 		addresses[i] = host + ":" + ports[min(i, len(ports)-1)]
 	}
-	target := fmt.Sprintf("%s/%s as %s", strings.Join(addresses, ","), c.Database(), c.User())
-	return display.OneLine(target)
+	return display.OneLine(strings.Join(addresses, ",") + "/" + c.Database())
 }
 
 // GoString is String, so that %#v is redacted too.

@@ -44,7 +44,8 @@ func (t Target) doctrineTable() (table pgx.Identifier, queueName string) {
 func (t Target) namesQueue() bool { return t.Place.Queue != "" || t.option("queue_name", "") != "" }
 
 // SameTable reports whether two targets are known to use the same Doctrine table. It compares all
-// connection settings, because a URL's options can select another schema or server.
+// connection settings, because a URL's options can select another schema or server, and some poolers
+// select the tenant by login.
 func (t Target) SameTable(other Target) bool {
 	if t.database == nil || other.database == nil {
 		return false

@@ -11,6 +11,7 @@ type Source struct {
 	// Name is SCHEMA.TABLE for a Doctrine table, and "stream KEY" for a Redis stream.
 	Name string
 	// Server identifies the PostgreSQL or Redis database. It is empty for a table of the inbox's database.
+	// It omits the login, because each new login would otherwise start a lease row without marks.
 	Server string
 }
 

@@ -112,7 +112,7 @@ func tableSource(target Target, quoted string) Source {
 	if target.InInboxDatabase() {
 		return ParseSource(name) // Whatever its name, the source must equal the one parsed from a report.
 	}
-	return Source{Name: name, Server: target.Server()}
+	return Source{Name: name, Server: target.database.Address()}
 }
 
 // nameLockHolders replaces a lock timeout with a failure that names the blocking sessions, if it finds them.
