@@ -132,11 +132,24 @@ func TestQueue_RunReportsWrongStreamUntilFixed(t *testing.T) {
 	s.mustBeSafe(t)
 }
 
+func TestQueue_JobScansOldFailureQueueAfterMove(t *testing.T) {
+	t.Parallel()
+	server := brokers.RunRedis(t)
+	seedRedis(t, server)
+	beforeMove := twoFailureQueues("redis", "secretRef: {name: parked}")
+	s := newApplicationOf(t, strings.Replace(beforeMove, "failureTransport: parked", "failureTransport: failed", 1))
+	run := s.mustFailScan(t, "Secret parked", "If the queue was drained, remove the transport.")
+	must.Equal(t, run.Scan.RecordsRenewed, 1, "records renewed for the new queue")
+
+	putSecretValues(t, s.inbox.Namespace, "parked", map[string]string{"url": server.URL() + "/parked"})
+	must.Equal(t, s.mustScan(t).RecordsRenewed, 1, "records renewed for the old queue")
+}
+
 func TestQueue_WithoutScanIsNotPassedToJob(t *testing.T) {
 	t.Parallel()
 	_, job := newWithFirstJob(t, `pruning: {schedule: '@hourly'}
   transports:
-  - {name: orders, type: redis, failureTransport: failed, queue: {secretRef: {name: redis}}}
+  - {name: orders, type: redis, failureTransport: failed, scan: false, queue: {secretRef: {name: redis}}}
   - {name: failed, type: redis, inbox: false, scan: false, redelivery: {maxAge: 48h}, queue: {secretRef: {name: redis}}}`)
 	must.Equal(t, len(configOf(t, job).Prune.Queues), 0, "scanned queues")
 	must.Equal(t, len(job.Spec.Template.Spec.Volumes[0].Projected.Sources), 1, "mounted Secrets")

@@ -4,7 +4,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// RenewalStatus is the result of all scans of the failure queues and outboxes.
+// RenewalStatus is the result of all scans of the queues.
 type RenewalStatus struct {
 	// lastScan is the start of the last scan that renewed the records of all readable messages.
 	// +optional

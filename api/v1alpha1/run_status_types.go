@@ -66,7 +66,7 @@ type PruningRun struct {
 	// renewOnly is true if the run only renewed records, because deletion was suspended or refused.
 	// +optional
 	RenewOnly bool `json:"renewOnly,omitempty"`
-	// scan describes the scan of the failure queues and outboxes.
+	// scan describes the scan of the queues.
 	// +optional
 	Scan *ScanResult `json:"scan,omitempty"`
 	// holdUntil is set if expired records wait for further scans, because a message that no scan has seen

@@ -44,7 +44,7 @@ type MessagingInboxStatus struct {
 	// pruning describes the last and the next run.
 	// +optional
 	Pruning *PruningStatus `json:"pruning,omitempty"`
-	// renewal describes the scans of the failure queues and outboxes.
+	// renewal describes the scans of the queues.
 	// +optional
 	Renewal *RenewalStatus `json:"renewal,omitempty"`
 	// lastRequest describes the last run that was requested, for example by kubectl inbox prune.

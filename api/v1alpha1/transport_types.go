@@ -119,17 +119,17 @@ type Transport struct {
 	// +optional
 	Redelivery *TransportRedelivery `json:"redelivery,omitempty"`
 
-	// scan set to false switches off renewal for this failure transport or outbox; a failure
-	// transport then needs redelivery.maxAge. By default, pruning runs scan a doctrine transport, and a
-	// redis transport with queue.secretRef, and renew the records of the waiting messages. A
-	// doctrine transport is expected in the table messenger_messages of the inbox's database. If it
-	// is elsewhere, set queue. Runs also scan each other queue table of the inbox's schema, and each
-	// table that queue.table names without queue.secretRef, unless scan is false for it.
+	// scan set to false switches off renewal for this transport; a failure transport then needs
+	// redelivery.maxAge. By default, runs scan each doctrine failure transport and outbox, each redis
+	// transport with queue.secretRef, and each doctrine transport with queue.secretRef and no inbox.
+	// They also scan each queue table of the inbox's schema, and each table that queue.table names
+	// without queue.secretRef.
 	// +optional
 	Scan *bool `json:"scan,omitempty"`
 
-	// queue says where the messages of a doctrine or redis transport wait. A redis transport is scanned
-	// only if it is a failure transport or an outbox.
+	// queue says where the messages of a doctrine or redis transport wait. Without it, a doctrine
+	// transport is expected in the table messenger_messages of the inbox's database, and a redis
+	// transport is not scanned.
 	// +optional
 	Queue *QueueSpec `json:"queue,omitempty"`
 }

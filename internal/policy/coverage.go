@@ -120,7 +120,7 @@ func unprotectedTransports(spec *v1alpha1.MessagingInboxSpec) string {
 	var advice, exception string
 	if len(unused) > 0 {
 		advice = "No transport sends its failed messages to " + joinNames(unused) +
-			". Set failure_transport in the application, and failureTransport here."
+			". Unless you are draining it after a move, set failure_transport in the application, and failureTransport here."
 	}
 	if len(copies) > 0 {
 		exception = "If " + joinNames(copies) + " is only a copy of a queue table, it needs no change."

@@ -59,7 +59,8 @@ func TestCoverage_NamesUnprotectedTransports(t *testing.T) {
 
 func TestCoverage_AdvisesToUseUnusedFailureTransport(t *testing.T) {
 	const transports = "transports: [{name: async, type: doctrine}, {name: failed, type: doctrine, inbox: false}]"
-	const want = "No transport sends its failed messages to failed. Set failure_transport in the application, and failureTransport here."
+	const want = "No transport sends its failed messages to failed. " +
+		"Unless you are draining it after a move, set failure_transport in the application, and failureTransport here."
 	if got := coverageOf(declared(t, transports), nil).Message; got != want {
 		t.Errorf("CoverageComplete: %s", got)
 	}

@@ -36,19 +36,28 @@ func failedMessagesMayWait(spec *v1alpha1.MessagingInboxSpec, scan *v1alpha1.Sca
 		return true
 	}
 	failureTransports := slices.Concat(slices.Collect(maps.Values(FailureTransports(spec)))...)
-	workTables := map[string]string{} // by queue name, which another table can use too
+	onRoutes := TransportsOnRoutes(spec)
+	others := slices.Clone(scan.Queues)
 	for i := range spec.Transports {
 		t := &spec.Transports[i]
-		named := t.Type == v1alpha1.TransportDoctrine && t.Queue != nil && t.Queue.Name != ""
-		if named && isInScannedTable(spec, t) && !slices.Contains(failureTransports, string(t.Name)) {
-			workTables[t.Queue.Name] = doctrineTable(t)
+		// A transport that is off every route may be a former failure queue.
+		isWorkQueue := slices.Contains(onRoutes, string(t.Name)) && !slices.Contains(failureTransports, string(t.Name))
+		if isWorkQueue && isInScannedTable(spec, t) {
+			others = slices.DeleteFunc(others, func(q v1alpha1.ScannedQueue) bool { return isQueueOf(t, q) })
 		}
 	}
-	return slices.ContainsFunc(scan.Queues, func(q v1alpha1.ScannedQueue) bool {
-		table, _, _ := strings.Cut(q.Source, " at ") // A source is NAME or "NAME at SERVER".
-		work, named := workTables[q.Queue]
-		return q.Messages > q.WithoutID && (!named || !strings.HasSuffix("."+table, "."+work))
-	})
+	return slices.ContainsFunc(others, func(q v1alpha1.ScannedQueue) bool { return q.Messages > q.WithoutID })
+}
+
+// isQueueOf reports whether a scanned queue is known to be the queue of the transport.
+func isQueueOf(t *v1alpha1.Transport, q v1alpha1.ScannedQueue) bool {
+	source, _, _ := strings.Cut(q.Source, " at ") // A source is NAME or "NAME at SERVER".
+	if t.Type == v1alpha1.TransportRedis {
+		return strings.HasPrefix(source, "stream ") && q.Queue == string(t.Name)
+	}
+	namesQueue := t.Queue != nil && t.Queue.Name != ""
+	inItsTable := strings.HasSuffix("."+source, "."+doctrineTable(t))
+	return namesQueue && inItsTable && q.Queue == t.Queue.Name
 }
 
 // remainingLateScan returns the last late scan, unless it was acknowledged or can no longer affect a message.

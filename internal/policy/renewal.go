@@ -64,7 +64,7 @@ func planRenewal(spec *v1alpha1.MessagingInboxSpec, renews bool, purges purges) 
 		rule.Required = 0
 	}
 	plan := RenewalPlan{Enabled: true, Rule: rule, MaxAge: math.MaxInt64, MaxDowntime: spec.Redelivery.GetMaxDowntime()}
-	for _, transport := range ScannedTransports(spec) {
+	for _, transport := range ScannedFailuresAndOutboxes(spec) {
 		if _, maxAge := DeclaredMaxAge(transport); maxAge != nil {
 			plan.MaxAge = min(plan.MaxAge, maxAge.Duration.Duration)
 		}

@@ -50,9 +50,47 @@ func queueLocation(t *v1alpha1.Transport) string {
 	return fmt.Sprintf("%q", []string{string(t.Type), url.Name, cmp.Or(url.Key, "url"), source})
 }
 
-// ScannedTransports returns the failure transports and outboxes that pruning runs scan. They are
-// sorted in the direction in which messages move, so that a scan cannot miss a moving message.
+// ScannedTransports returns the transports that runs scan by name, in the order of the scan. The failure
+// transports and outboxes come first, so that a long backlog in another queue cannot use up their time.
 func ScannedTransports(spec *v1alpha1.MessagingInboxSpec) []*v1alpha1.Transport {
+	if len(CoveredTransports(spec)) == 0 {
+		return nil // No record can be renewed.
+	}
+	scanned := ScannedFailuresAndOutboxes(spec)
+	for i := range spec.Transports {
+		t := &spec.Transports[i]
+		if isScannedByURL(t) && !slices.Contains(scanned, t) {
+			scanned = append(scanned, t)
+		}
+	}
+	return scanned
+}
+
+// isScannedByURL reports whether a transport is scanned although no other transport refers to it. It may be
+// a former failure queue, and the search of the inbox's schema cannot find it.
+func isScannedByURL(t *v1alpha1.Transport) bool {
+	// Such a transport needs a secretRef merely to say that its table is not in the inbox's database.
+	isDoctrineWorkQueue := t.Type == v1alpha1.TransportDoctrine && t.HasInbox()
+	return hasOwnURL(t) && canScan(t) && !isDoctrineWorkQueue
+}
+
+// TransportsOnRoutes returns the names of the transports that a message with a record can pass through.
+// A route is a work transport with its outbox and its failure transports. Only these transports affect the
+// required retention.
+func TransportsOnRoutes(spec *v1alpha1.MessagingInboxSpec) []string {
+	var names []string
+	for i, window := range routes(spec) {
+		if window.Counts() {
+			names = append(names, window.Transport, string(spec.Transports[i].Outbox))
+			names = append(names, window.FailureTransports...)
+		}
+	}
+	return names
+}
+
+// ScannedFailuresAndOutboxes returns the failure transports and outboxes of the routes, if they can be scanned.
+// They are sorted in the direction in which messages move, so that a scan cannot miss a moving message.
+func ScannedFailuresAndOutboxes(spec *v1alpha1.MessagingInboxSpec) []*v1alpha1.Transport {
 	byName := map[string]*v1alpha1.Transport{}
 	for i := range spec.Transports {
 		byName[string(spec.Transports[i].Name)] = &spec.Transports[i]
@@ -80,10 +118,10 @@ func ScannedTransports(spec *v1alpha1.MessagingInboxSpec) []*v1alpha1.Transport 
 	return scanned
 }
 
-// FailureQueues returns the names of the ScannedTransports that, according to the spec, hold only failed
+// FailureQueues returns the names of the scanned transports that, according to the spec, hold only failed
 // messages: they have no inbox, are no outbox, and share their queue with no other transport.
 func FailureQueues(spec *v1alpha1.MessagingInboxSpec) (names []string) {
-	for _, t := range ScannedTransports(spec) {
+	for _, t := range ScannedFailuresAndOutboxes(spec) {
 		hasOtherUse := slices.ContainsFunc(spec.Transports, func(other v1alpha1.Transport) bool {
 			sharesQueue := other.Name != t.Name && sameQueue(t, &other)
 			return sharesQueue || other.Outbox == t.Name

@@ -125,3 +125,43 @@ func TestFailureQueues_OmitsQueueThatAnotherTransportUses(t *testing.T) {
 		must.EqualList(t, FailureQueues(declared(t, withFailureQueue(failed))), want, failed)
 	}
 }
+
+// afterMove returns a spec whose failure queue is dead, with one more transport.
+func afterMove(t *testing.T, other string) *v1alpha1.MessagingInboxSpec {
+	t.Helper()
+	return declared(t, "transports: [{name: another, "+other+"}, {name: async, type: doctrine, failureTransport: dead}, "+
+		"{name: dead, type: doctrine, inbox: false, queue: {name: dead}}]")
+}
+
+func TestScannedTransports_IncludesQueuesWithOwnURL(t *testing.T) {
+	const url = "queue: {secretRef: {name: queue}}"
+	for other, want := range map[string][]v1alpha1.TransportName{
+		"type: redis, inbox: false, " + url:                 {"dead", "another"},
+		"type: redis, failureTransport: dead, " + url:       {"dead", "another"},
+		"type: doctrine, inbox: false, " + url:              {"dead", "another"},
+		"type: doctrine, failureTransport: dead, " + url:    {"dead"},
+		"type: redis, inbox: false, scan: false, " + url:    {"dead"},
+		"type: doctrine, inbox: false, scan: false, " + url: {"dead"},
+		"type: redis, failureTransport: dead":               {"dead"},
+		"type: doctrine, inbox: false":                      {"dead"},
+	} {
+		var names []v1alpha1.TransportName
+		for _, transport := range ScannedTransports(afterMove(t, other)) {
+			names = append(names, transport.Name)
+		}
+		must.EqualList(t, names, want, other)
+	}
+	withoutInbox := declared(t, "transports: [{name: failed, type: redis, inbox: false, "+url+"}]")
+	must.Equal(t, len(ScannedTransports(withoutInbox)), 0, "scanned transports without any inbox")
+}
+
+func TestFailedMessagesMayWait_CountsOldFailureQueueButNoWorkQueue(t *testing.T) {
+	for kind, source := range map[string]string{
+		"redis": "stream another at redis://old:6379", "doctrine": "public.messenger_messages at old:5432/queues",
+	} {
+		scan := &v1alpha1.ScanResult{Queues: []v1alpha1.ScannedQueue{{Source: source, Queue: "another", Messages: 1}}}
+		offRoute := "type: " + kind + ", inbox: false, queue: {name: another, secretRef: {name: queue}}"
+		must.Equal(t, failedMessagesMayWait(afterMove(t, offRoute), scan), true, kind, "old failure queue")
+		must.Equal(t, failedMessagesMayWait(afterMove(t, offRoute+", failureTransport: dead"), scan), false, kind, "work queue")
+	}
+}

@@ -47,8 +47,8 @@ type Message struct {
 	IDs []string
 	// Unreadable reports that the message may have an id that is not in IDs.
 	Unreadable bool
-	// InWorkQueue reports that Queue is known not to be the queue of a target, because every target
-	// in the message's table names another queue. ScanOtherTables sets it for every declared table.
+	// InWorkQueue reports that Queue is known not to be the queue of a FailureOrOutbox target, because every
+	// such target in the message's table names another queue. ScanOtherTables sets it for every declared table.
 	InWorkQueue bool
 	// Transport is the only target whose queue holds the message. It is empty if that is not known.
 	Transport string
@@ -81,9 +81,9 @@ func Types() []redelivery.Type { return scanners.Types() }
 // returns the tables and streams that it read. Memory use does not depend on the
 // number of messages. A message can be visited twice.
 //
-// A target must precede the targets that its messages can move to, such as its failure transport.
-// Otherwise a message that moves during the scan could be missed. A Doctrine table is read whole,
-// whatever the target's queue name.
+// The FailureOrOutbox targets must come first, each before those that its messages can move to.
+// Otherwise a message that moves between them during the scan could be missed. A Doctrine table is
+// read whole, whatever the target's queue name.
 //
 // An error from visit ends the scan and is returned unchanged. If a target fails, the others are
 // still scanned and the first such error is returned. A table or stream that may lack messages, such
@@ -111,7 +111,7 @@ func scanAll(ctx context.Context, targets []Target, how mode, visit func(Message
 	var sources []Source
 	var firstErr error
 	var unread UnreadError
-	for _, target := range slices.CompactFunc(slices.Clone(targets), Target.SameTable) {
+	for _, target := range withoutRepeatedTables(targets) {
 		scan, found := scanners[target.Type]
 		if !found {
 			firstErr = cmp.Or(firstErr, fmt.Errorf("scan transport %q: a queue of type %s cannot be scanned", target.Transport, target.Type))
@@ -121,7 +121,8 @@ func scanAll(ctx context.Context, targets []Target, how mode, visit func(Message
 		owners := queueOwners(targets, target)
 		source, err := scan(ctx, target, how.details, func(m Message) error {
 			owner, isTarget := owners[m.Queue]
-			m.InWorkQueue = owners != nil && !isTarget
+			inOtherQueue := owners != nil && !isTarget
+			m.InWorkQueue = inOtherQueue || target.Role != FailureOrOutbox
 			m.Transport = cmp.Or(m.Transport, owner)
 			visitErr = visit(m)
 			return visitErr
@@ -139,9 +140,10 @@ func scanAll(ctx context.Context, targets []Target, how mode, visit func(Message
 				table, explain(target, err), ExclusionAdvice(table))
 		case errors.Is(err, errNoStream):
 			unread.add(source.String(), "%s does not exist. If the name is wrong, no record of transport %q is renewed: "+
-				"correct it in the DSN or in queue.name. Otherwise run messenger:setup-transports", source, target.Transport)
+				"correct it in the DSN or in queue.name. Otherwise run messenger:setup-transports%s",
+				source, target.Transport, target.Role.removalAdvice())
 		default:
-			firstErr = cmp.Or(firstErr, fmt.Errorf("scan transport %q: %w", target.Transport, explain(target, err)))
+			firstErr = cmp.Or(firstErr, ScanError(target.Transport, target.Role, explain(target, err)))
 		}
 	}
 	if firstErr == nil && unread.Sources != nil {
@@ -150,13 +152,24 @@ func scanAll(ctx context.Context, targets []Target, how mode, visit func(Message
 	return sources, firstErr
 }
 
-// queueOwners maps the queues of the targets that share a Doctrine table with table to their transports,
-// or to "" if several use the queue. It returns nil for a stream. It also returns nil if a target does
+// withoutRepeatedTables omits the targets whose table an earlier target reads. A failure queue or outbox is
+// read again if another source came in between, because a message may have moved from there.
+func withoutRepeatedTables(targets []Target) (needed []Target) {
+	for _, target := range slices.CompactFunc(slices.Clone(targets), Target.SameTable) {
+		if target.Role == FailureOrOutbox || !slices.ContainsFunc(needed, target.SameTable) {
+			needed = append(needed, target)
+		}
+	}
+	return needed
+}
+
+// queueOwners maps the queues of the FailureOrOutbox targets in a Doctrine table to their transports,
+// or to "" if several use the queue. It returns nil for a stream. It also returns nil if such a target does
 // not name its queue, because Symfony's default would be a guess.
 func queueOwners(targets []Target, table Target) map[string]string {
 	owners := map[string]string{}
 	for _, target := range targets {
-		if !target.SameTable(table) {
+		if target.Role != FailureOrOutbox || !target.SameTable(table) {
 			continue
 		}
 		if !target.namesQueue() {

@@ -51,7 +51,7 @@ func scanStream(ctx context.Context, target Target, details bool, visit func(Mes
 	}
 	// Symfony's default stream is usually the work queue. It exists, so its scan would look complete,
 	// and permit deleting the records of the failed messages.
-	if err == nil && target.assumesDefaultStream() {
+	if err == nil && target.Role != WorkQueue && target.assumesDefaultStream() {
 		return source, explainf("the DSN selects Symfony's default stream %s, which is usually the work queue: "+
 			"set queue.name to the name of the transport's stream", stream)
 	}

@@ -32,6 +32,8 @@ type Target struct {
 	Transport string
 	// Type of the transport.
 	Type redelivery.Type
+	// Role says how the application uses the queue.
+	Role Role
 	// Place names the transport's queue, stream or table.
 	Place Place
 	// InboxSchema is the schema of the inbox table, if known. See resolveAndLock.

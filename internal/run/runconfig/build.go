@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/credentials"
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/policy"
@@ -91,7 +92,20 @@ func scannedQueues(spec *v1alpha1.MessagingInboxSpec) []Queue {
 	all := Queues(spec)
 	var scanned []Queue
 	for _, transport := range policy.ScannedTransports(spec) {
-		scanned = append(scanned, all[slices.IndexFunc(all, func(q Queue) bool { return q.Name == string(transport.Name) })])
+		queue := all[slices.IndexFunc(all, func(q Queue) bool { return q.Name == string(transport.Name) })]
+		queue.Role = roleOf(spec, transport)
+		scanned = append(scanned, queue)
 	}
 	return scanned
+}
+
+func roleOf(spec *v1alpha1.MessagingInboxSpec, scanned *v1alpha1.Transport) queuescan.Role {
+	switch {
+	case slices.Contains(policy.ScannedFailuresAndOutboxes(spec), scanned):
+		return queuescan.FailureOrOutbox
+	case slices.Contains(policy.TransportsOnRoutes(spec), string(scanned.Name)):
+		return queuescan.WorkQueue
+	default:
+		return queuescan.OffRoute
+	}
 }

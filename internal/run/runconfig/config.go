@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/credentials"
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/policy"
@@ -95,6 +96,8 @@ type Queue struct {
 	credentials.Queue
 	// EnvPrefix is the prefix of the queue's variables in an Env, such as INBOX_QUEUE_FAILED.
 	EnvPrefix string `json:"envPrefix"`
+	// Role says how the application uses the queue. It is set only in Prune.Queues.
+	Role queuescan.Role `json:"role,omitempty"`
 }
 
 // Migrate configures a migration.

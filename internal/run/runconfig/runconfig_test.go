@@ -90,7 +90,7 @@ func TestForScan_OrdersScannedQueues(t *testing.T) {
 			{name: a, type: sync},
 			{name: b, type: sync, failureTransport: g},
 			{name: f, type: redis, ` + withQueue + `},
-			{name: g, type: redis, ` + withQueue + `}`, "g"},
+			{name: g, type: redis, ` + withQueue + `}`, "g f"}, // f is on no route, so it comes last.
 		"shared failure transport": {`
 			{name: a, type: amqp, failureTransport: f},
 			{name: b, type: amqp, failureTransport: f},
@@ -105,8 +105,9 @@ func TestForScan_OrdersScannedQueues(t *testing.T) {
 			{name: a, type: amqp, inbox: false, failureTransport: f},
 			{name: b, type: amqp, inbox: false, outbox: f},
 			{name: f, type: doctrine, ` + withQueue + `}`, ""},
-		"work queue": {`
-			{name: a, type: redis, queue: {secretRef: {name: s}}}`, ""},
+		"work queues with and without a URL": {`
+			{name: a, type: redis, queue: {secretRef: {name: s}}},
+			{name: b, type: redis}`, "a"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var names []string

@@ -3,6 +3,7 @@ package runner
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -93,9 +94,11 @@ func ScanTargets(
 	for _, queue := range config.Prune.Queues {
 		target, err := env.Target(queue, config.Table.Schema)
 		if err != nil {
-			firstErr = cmp.Or(firstErr, fmt.Errorf("scan transport %q: %s", queue.Name, postgres.Classify(err).Message))
+			cause := errors.New(postgres.Classify(err).Message)
+			firstErr = cmp.Or(firstErr, queuescan.ScanError(queue.Name, queue.Role, cause))
 			continue
 		}
+		target.Role = queue.Role
 		target.Limits = limits
 		targets = append(targets, target)
 	}

@@ -153,6 +153,7 @@ func Import(config *messenger.Configuration, options Options) (*Result, error) {
 		return nil, err
 	}
 	r.Spec = &parsed[0].Spec
+	r.skipUnrelatedDatabases()
 	r.addTodos()
 	r.offerPeriod()
 	r.noteAssumptions()
@@ -288,7 +289,9 @@ func (r *Result) importDiscards() {
 
 func (r *Result) noteAssumptions() {
 	for _, name := range policy.UnusedFailureTransports(r.Spec) {
-		r.note("The input shows no transport that sends its failed messages to %[1]q. Set failure_transport: %[1]s.", name)
+		if !isBeingDrained(r.config.Transport(name)) {
+			r.note("The input shows no transport that sends its failed messages to %[1]q. Set failure_transport: %[1]s.", name)
+		}
 	}
 	if warning := r.config.AssumedWarning(); warning != "" {
 		r.note("%s", warning)

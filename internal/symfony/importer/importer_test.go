@@ -95,6 +95,30 @@ func TestImport_WritesQueueForDoctrineAndScannedRedisQueues(t *testing.T) {
 }
 
 // withFailureQueue returns a configuration whose second transport is a failure transport with this DSN.
+func TestImport_ScansOtherDatabaseOnlyIfItHasFailureQueue(t *testing.T) {
+	for failedConnection, wantScan := range map[string]bool{"default": false, "legacy": true} {
+		config := load(t, "a: {dsn: 'amqp://h', inbox: true, failure_transport: failed}, reports: 'doctrine://legacy', "+
+			"failed: 'doctrine://"+failedConnection+"?queue_name=failed'")
+		result, text := render(t, config, Options{})
+		must.Equal(t, strings.Contains(text, "scan: false"), !wantScan, text)
+		must.Equal(t, strings.Contains(result.Messages(), "INBOX_QUEUE_REPORTS_URL"), wantScan, result.Messages())
+		must.Equal(t, strings.Contains(result.secretCommands(), "database-2"), wantScan, result.secretCommands())
+		for _, scan := range []bool{false, true} {
+			result.Spec.Transports[1].Scan = &scan
+			must.EqualList(t, must.Get(Compare(config, &v1alpha1.MessagingInbox{Spec: *result.Spec})).Or(t), nil, "scan", scan)
+		}
+	}
+}
+
+func TestImport_KeepsOldFailureQueueThatNamesItself(t *testing.T) {
+	for _, old := range []string{"redis://h/failed", "doctrine://legacy"} {
+		result, text := render(t, load(t, "a: {dsn: 'amqp://h', inbox: true, failure_transport: dead}, dead: 'doctrine://default', "+
+			"failed: {dsn: '"+old+"', failure_transport: failed}"), Options{})
+		must.Equal(t, len(policy.ScannedTransports(result.Spec)), 2, text)
+		must.Equal(t, strings.Contains(result.Messages(), "Set failure_transport"), false, result.Messages())
+	}
+}
+
 func withFailureQueue(t *testing.T, dsn string) *messenger.Configuration {
 	t.Helper()
 	return load(t, "a: {dsn: 'amqp://h', inbox: true, failure_transport: f}, f: '"+dsn+"'")

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/redelivery"
@@ -168,7 +167,7 @@ func intOrString(number float64) any {
 // importQueue says where a scan finds the transport's messages. A scan of the wrong table or stream would
 // find no waiting message, and so permit deleting records that are still needed.
 func (r *Result) importQueue(s *section, t *messenger.Transport) {
-	isWorkQueue := !r.config.IsFailureTransport(t) && !r.config.IsOutbox(t)
+	isWorkQueue := !r.config.IsFailureTransport(t) && !r.config.IsOutbox(t) && !isBeingDrained(t)
 	runsCanScan := r.Unsupported == nil // Runs need an inbox in PostgreSQL.
 	switch {
 	case t.Type == redelivery.Doctrine:
@@ -216,25 +215,45 @@ func (r *Result) queueName(t *messenger.Transport) string {
 	return text
 }
 
-// Relevant returns the names of the transports that affect the required retention.
-func Relevant(spec *v1alpha1.MessagingInboxSpec) []string {
-	var names []string
-	for i, window := range policy.Requirement(spec).Windows {
-		if window.Counts() {
-			names = append(names, window.Transport, string(spec.Transports[i].Outbox))
-			names = append(names, window.FailureTransports...)
+// isBeingDrained reports whether a transport is configured like the old failure queue after a move: it names
+// itself as its failure transport, so that messenger:failed:retry still finds it.
+func isBeingDrained(t *messenger.Transport) bool {
+	return !t.HasInbox && t.Get("failure_transport").Text() == t.Name
+}
+
+// skipUnrelatedDatabases sets scan: false on the transports of a database that holds no failure queue and
+// no outbox. Runs would otherwise need its URL, and it may not even be PostgreSQL.
+func (r *Result) skipUnrelatedDatabases() {
+	failuresAndOutboxes := policy.ScannedFailuresAndOutboxes(r.Spec)
+	neededConnections := map[string]bool{}
+	for i, t := range r.config.Transports {
+		needsScan := isBeingDrained(t) || slices.Contains(failuresAndOutboxes, &r.Spec.Transports[i])
+		if t.Type == redelivery.Doctrine && needsScan {
+			neededConnections[t.Connection()] = true
 		}
 	}
-	return names
+	scanned := policy.ScannedTransports(r.Spec)
+	for i, t := range r.config.Transports {
+		declared := &r.Spec.Transports[i]
+		isUnrelated := t.Type == redelivery.Doctrine && !neededConnections[t.Connection()]
+		if !isUnrelated || !slices.Contains(scanned, declared) {
+			continue
+		}
+		declared.Scan = new(false)
+		r.transports[i].set("scan", false, true, nil)
+		// The secretRef stays, because it says that the table is not in the inbox's database. Nothing reads it.
+		r.transports[i].url = ""
+		r.secrets = slices.DeleteFunc(r.secrets, func(s secret) bool { return s.name == declared.Queue.SecretRef.Name })
+	}
 }
 
 // addTodos asks for the facts on which the window depends but that no configuration contains.
 func (r *Result) addTodos() {
 	r.pauseForUnreadFiles()
-	relevant := Relevant(r.Spec)
+	onRoutes := policy.TransportsOnRoutes(r.Spec)
 	scanned := policy.ScannedTransports(r.Spec)
 	for i, t := range r.config.Transports {
-		if !slices.Contains(relevant, t.Name) {
+		if !slices.Contains(onRoutes, t.Name) {
 			continue
 		}
 		s := r.transports[i]

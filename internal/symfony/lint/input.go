@@ -79,8 +79,9 @@ var manifestDiffers = &Rule{
 	ID:       "manifest-differs",
 	Severity: Error,
 	Summary:  "The manifest differs from the configuration, so a run may delete records that are needed.",
-	Fix: "Correct whichever of the two is wrong. " +
-		"inbox import prints a matching manifest, but without your edits, such as spec.retention.period.",
+	Fix: "Correct whichever of the two is wrong. If a failure queue has moved, keep the old one declared, " +
+		"as docs/guides/move.md describes. Otherwise inbox import prints a matching manifest, " +
+		"but without your edits, such as spec.retention.period.",
 	check: func(s *subject, report reporter) {
 		for _, d := range s.differences {
 			if !d.Unconfirmed {

@@ -170,7 +170,7 @@ var failureQueueNotRenewed = &Rule{
 			if known && retentions.Shortest.Duration >= retentionWithoutRenewal {
 				continue
 			}
-			for _, scanned := range policy.ScannedTransports(spec.MessagingInboxSpec) {
+			for _, scanned := range policy.ScannedFailuresAndOutboxes(spec.MessagingInboxSpec) {
 				if t := s.Transport(string(scanned.Name)); spec.imported && s.IsFailureTransport(t) {
 					report(t.At, "messages in %q can outlive their records", t.Name)
 				}
@@ -186,7 +186,7 @@ var messageIDsHidden = &Rule{
 	Fix:      "Give this transport one of Symfony's serializers and no claim_check.",
 	check: func(s *subject, report reporter) {
 		for _, spec := range s.specs {
-			for _, scanned := range policy.ScannedTransports(spec.MessagingInboxSpec) {
+			for _, scanned := range policy.ScannedFailuresAndOutboxes(spec.MessagingInboxSpec) {
 				if t := s.Transport(string(scanned.Name)); t != nil {
 					s.checkIDsVisible(t, report)
 				}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/internal/display"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/internal/symfony/importer"
 	"github.com/messaginginbox/operator/internal/symfony/messenger"
@@ -174,12 +175,12 @@ var handledMessagesKept = &Rule{
 	Fix:      "Declare redelivery.replayWindow in the manifest (0s if you never replay), and pass it with -f.",
 	check: func(s *subject, report reporter) {
 		for _, spec := range s.specs {
-			relevant := importer.Relevant(spec.MessagingInboxSpec)
+			onRoutes := policy.TransportsOnRoutes(spec.MessagingInboxSpec)
 			for _, t := range s.Transports {
 				option := t.KeepsHandled()
 				declared := spec.redeliveryOf(t)
 				boundsReplay := declared.ReplayWindow != nil || declared.Window != nil
-				if option.IsSet() && slices.Contains(relevant, t.Name) && !boundsReplay {
+				if option.IsSet() && slices.Contains(onRoutes, t.Name) && !boundsReplay {
 					report(option.At, "%s keeps handled messages", option.Key)
 				}
 			}
