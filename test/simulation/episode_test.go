@@ -64,6 +64,11 @@ type deployment struct {
 	// inboxRetention is how long Symfony alone keeps the record. If set, only an earlier loss is a violation.
 	inboxRetention time.Duration
 
+	// oldQueue is a failure queue that is replaced while the copy waits in it. afterMove is the deployment
+	// from then on, in which oldQueue is declared but on no route.
+	oldQueue  string
+	afterMove *deployment
+
 	rule                lease.Rule
 	required, retention time.Duration
 	// applicationPeriod is Symfony's retention. If set, outages last at most rule.MaxPause.
@@ -190,6 +195,8 @@ func (e *episode) visit(s *hop) {
 		e.visibleSince, e.seen = e.now, false
 	}
 	switch {
+	case s.name == e.oldQueue:
+		e.stayThroughMove()
 	case s.name == undeclaredQueue || e.getsStuck(s):
 		e.overstay(s)
 	case e.scanned[s.name] && !e.honorsMaxAge && (s.failure || e.alwaysSeen()):
