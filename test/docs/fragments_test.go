@@ -13,7 +13,10 @@ import (
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-const retentionPage = "docs/concepts/retention.md"
+const (
+	moveGuide     = "docs/guides/move.md"
+	retentionPage = "docs/concepts/retention.md"
+)
 
 // fragmentBlock matches a YAML block that shows only the changed part of a manifest.
 const fragmentBlock = "```yaml\n(spec:\n(?s:.*?))```"
@@ -32,7 +35,7 @@ spec:
 // TestConnectionGuides_RunAsDocumented also submits these fragments to an API server.
 func TestPages_ShowFragmentsThatPassCheck(t *testing.T) {
 	t.Parallel()
-	for _, m := range search(t, fragmentBlock, databaseGuide, queuesGuide, retentionPage) {
+	for _, m := range search(t, fragmentBlock, databaseGuide, queuesGuide, moveGuide, retentionPage) {
 		t.Run(m.file, func(t *testing.T) {
 			t.Parallel()
 			runWithManifest(t, completeFragment(t, m.text), command{text: "inbox check -f inbox.yaml"})

@@ -115,7 +115,7 @@ func TestMoveGuide_RestoreRevertsRecordsAndRunRenewsThem(t *testing.T) {
 	i.prune(t)
 	pgtest.ExecuteAt(t, i.url, `INSERT INTO messenger_inbox VALUES ('async', 'after the backup', now())`)
 
-	i.terminal.run(t, command{text: search(t, "`(pg_restore [^`]*)`", "docs/guides/move.md")[0].text})
+	i.terminal.run(t, command{text: search(t, "`(pg_restore [^`]*)`", moveGuide)[0].text})
 	i.prune(t)
 
 	const recent = `SELECT string_agg(message_id, ', ') FROM messenger_inbox
