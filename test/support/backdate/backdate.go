@@ -23,9 +23,9 @@ const (
 // Inbox makes all records and all lease rows older by age.
 func Inbox(t testing.TB, databaseURL string, age time.Duration) {
 	t.Helper()
-	Leases(t, databaseURL, age)
 	conn := must.Get(pgx.Connect(t.Context(), databaseURL)).Or(t)
 	defer func() { _ = conn.Close(t.Context()) }()
+	updateLeases(t, conn, age)
 	must.Get(conn.Exec(t.Context(), updateRecords, lease.TransportName, age)).Or(t)
 }
 
@@ -34,6 +34,11 @@ func Leases(t testing.TB, databaseURL string, age time.Duration) {
 	t.Helper()
 	conn := must.Get(pgx.Connect(t.Context(), databaseURL)).Or(t)
 	defer func() { _ = conn.Close(t.Context()) }()
+	updateLeases(t, conn, age)
+}
+
+func updateLeases(t testing.TB, conn *pgx.Conn, age time.Duration) {
+	t.Helper()
 	// An id has whole seconds, and would round a fraction so that the row seems younger.
 	if fraction := age % time.Second; fraction > 0 {
 		age += time.Second - fraction

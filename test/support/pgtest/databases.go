@@ -39,6 +39,9 @@ func (s *Server) Exec(ctx context.Context, database, statement string, arguments
 func (s *Server) NewDatabase(t testing.TB, options ...string) string {
 	t.Helper()
 	name := databaseName(t.Name())
+	if s.version >= 15 { // Older versions always copy files, which is faster without fsync.
+		options = append([]string{"STRATEGY file_copy"}, options...)
+	}
 	must.Succeed(t, s.CreateDatabase(context.Background(), name, options...))
 	t.Cleanup(func() {
 		if err := s.DropDatabase(context.Background(), name); err != nil {

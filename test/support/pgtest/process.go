@@ -56,7 +56,8 @@ func (s *Server) launchOnce(ctx context.Context) error {
 		if connectErr != nil {
 			return connectErr
 		}
-		return connection.Close(ctx)
+		_, scanErr := fmt.Sscanf(connection.PgConn().ParameterStatus("server_version"), "%d", &s.version)
+		return errors.Join(scanErr, connection.Close(ctx))
 	})
 	if err != nil && strings.Contains(s.process.Output(), "Address already in use") {
 		return fmt.Errorf("postgres on port %d: %w", s.port, errPortTaken)

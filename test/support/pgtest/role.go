@@ -33,10 +33,12 @@ func NewRoleNamed(t testing.TB, superuser, prefix string, statements ...string) 
 	role := Role{Name: prefix + strings.ToLower(rand.Text()[:10])}
 	role.URL = As(t, superuser, role.Name, RolePassword)
 	quoted := pgx.Identifier{role.Name}.Sanitize()
-	ExecuteAt(t, superuser, "CREATE ROLE "+quoted+" LOGIN PASSWORD '"+RolePassword+"'")
+	conn := Connect(t, superuser)
+	defer func() { _ = conn.Close(t.Context()) }() // Some tests count sessions.
+	Execute(t, conn, "CREATE ROLE "+quoted+" LOGIN PASSWORD '"+scramSecret(RolePassword)+"'")
 	t.Cleanup(func() { ExecuteAt(t, superuser, "DROP OWNED BY "+quoted+" CASCADE", "DROP ROLE "+quoted) })
 	for _, statement := range statements {
-		ExecuteAt(t, superuser, role.In(statement))
+		Execute(t, conn, role.In(statement))
 	}
 	return role
 }

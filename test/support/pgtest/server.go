@@ -36,6 +36,7 @@ type Server struct {
 	dir      string
 	data     string
 	port     int
+	version  int // the major version, such as 15
 	password string
 	ca       []byte
 	process  *process.Process

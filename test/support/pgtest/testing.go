@@ -49,12 +49,22 @@ func Shared(t testing.TB) *Server {
 		t.Fatal("call pgtest.Main in TestMain, so that the shared server is stopped")
 	}
 	if shared.server == nil && shared.err == nil {
-		shared.server, shared.err = Start(context.Background(), shared.options)
+		shared.server, shared.err = startShared(context.Background(), shared.options)
 	}
 	if shared.err != nil {
 		t.Fatal(shared.err)
 	}
 	return shared.server
+}
+
+// startShared starts a server whose superuser logs in cheaply. Other servers keep PostgreSQL's cost of a
+// login, because benchmarks measure it. The caller must stop a returned server, even after an error.
+func startShared(ctx context.Context, o Options) (*Server, error) {
+	s, err := Start(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+	return s, s.Exec(ctx, "postgres", "ALTER ROLE "+Superuser+" PASSWORD '"+scramSecret(s.password)+"'")
 }
 
 // Run starts a server for one test, and stops it at the end of the test.

@@ -1,13 +1,9 @@
 package pgtest
 
 import (
-	"context"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/messaginginbox/operator/test/support/must"
 )
 
 // minVersions maps SQL fragments to the first major version of PostgreSQL that supports them.
@@ -46,9 +42,7 @@ func hasICU(t testing.TB) bool {
 // MajorVersion returns the shared server's major version, such as 15.
 func MajorVersion(t testing.TB) int {
 	t.Helper()
-	var number string
-	must.Succeed(t, Connect(t, Shared(t).URL("postgres")).QueryRow(context.Background(), "SHOW server_version_num").Scan(&number))
-	return must.Get(strconv.Atoi(number)).Or(t) / 10000
+	return Shared(t).version
 }
 
 // AwaitStatistics waits until the statistics of closed sessions are visible. Before version 15 they
