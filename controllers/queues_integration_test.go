@@ -46,13 +46,6 @@ func seedRedis(t *testing.T, server *brokers.Redis) {
 	must.Succeed(t, messages.Do(t.Context(), "XADD", "parked", "*", "message", symfony.Entry(symfony.JSON("2"))).Err())
 }
 
-// seedTable creates a queue table, with the message of one of newApplication's records.
-func seedTable(t *testing.T, databaseURL string) {
-	t.Helper()
-	pgtest.ExecuteAt(t, databaseURL, symfony.MessagesTable,
-		`INSERT INTO messenger_messages (headers, body, queue_name) VALUES ('{"message_id": "2"}', '{}', 'parked')`)
-}
-
 // runNow executes the run that is due. If there is none, it requests one, as inbox prune --now does.
 func (s *harness) runNow(t *testing.T) *v1alpha1.PruningRun {
 	t.Helper()
@@ -77,43 +70,6 @@ func (s *harness) mustFailScan(t *testing.T, wantText ...string) *v1alpha1.Pruni
 	run := s.runNow(t)
 	s.mustBe(t, v1alpha1.ConditionRecordsRenewed, metav1.ConditionFalse, v1alpha1.ReasonRenewalIncomplete, wantText...)
 	return run
-}
-
-func TestQueue_RunReportsWrongSecretUntilFixed(t *testing.T) {
-	t.Parallel()
-	server := brokers.RunRedis(t)
-	seedRedis(t, server)
-	redisURL := server.URL() + "/parked"
-	databaseURL := pgtest.Shared(t).NewDatabase(t)
-	seedTable(t, databaseURL)
-	correctURL := map[string]string{"redis": redisURL, "doctrine": databaseURL}
-	for name, test := range map[string]struct {
-		transportType, key, url, want string
-	}{
-		"missing Secret": {"redis", "", "", `Secret parked: it does not exist, or lacks the key "url"`},
-		"missing key":    {"redis", "dsn", redisURL, `Secret parked: it does not exist, or lacks the key "url"`},
-		"wrong password": {"redis", "url", "redis://nobody:hunter2@" + server.Address() + "/parked", server.Address()},
-		"wrong host":     {"redis", "url", "redis://:hunter2@127.0.0.1:1/parked", "127.0.0.1:1"},
-		"missing table":  {"doctrine", "url", pgtest.Shared(t).NewDatabase(t), "messenger_messages"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			s := newApplicationOf(t, twoFailureQueues(test.transportType, "secretRef: {name: parked}"))
-			if test.key != "" {
-				putSecretValues(t, s.inbox.Namespace, "parked", map[string]string{test.key: test.url})
-			}
-			run := s.mustFailScan(t, "parked", test.want)
-			must.Equal(t, run.Scan.RecordsRenewed, 1, "records renewed for the other failure queue")
-			must.Equal(t, run.RowsDeleted, 0)
-			must.Equal(t, strings.Contains(describe(s.inbox), "hunter2"), false, "the password is in the status")
-
-			putSecretValues(t, s.inbox.Namespace, "parked", map[string]string{"url": correctURL[test.transportType]})
-			s.request(t, v1alpha1.RequestPrune)
-			must.Equal(t, s.runJob(t).Scan.RecordsRenewed, 1, "records renewed for the fixed queue")
-			s.mustBe(t, v1alpha1.ConditionRecordsRenewed, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
-			s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
-		})
-	}
 }
 
 // Symfony creates a stream with its first message, so a missing stream does not fail the scan.

@@ -141,3 +141,13 @@ func historySeeds(t *testing.T) (seeds []uint64) {
 	}
 	return seeds
 }
+
+func TestHistory_RenameLeavesNoTrace(t *testing.T) {
+	t.Parallel()
+	history{setup: setup{first: byCron}, actions: []action{waitDays(2), rename}}.verify(t)
+}
+
+func TestHistory_MoveToCronLeavesNoTrace(t *testing.T) {
+	t.Parallel()
+	history{setup: setup{first: byOperator}, actions: []action{waitDays(2), move}}.verify(t)
+}

@@ -46,13 +46,3 @@ func (h history) verify(t *testing.T) {
 	}
 	site.leavesNoTrace(h.later)
 }
-
-func TestHistory_RenameLeavesNoTrace(t *testing.T) {
-	t.Parallel()
-	history{setup: setup{first: byCron}, actions: []action{waitDays(2), rename}}.verify(t)
-}
-
-func TestHistory_MoveToCronLeavesNoTrace(t *testing.T) {
-	t.Parallel()
-	history{setup: setup{first: byOperator}, actions: []action{waitDays(2), move}}.verify(t)
-}

@@ -14,7 +14,25 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/symfony"
 )
+
+// yearEvent is something that happens to an application with the given spec.
+type yearEvent struct {
+	spec string
+	play func(*timeline)
+}
+
+// playEvents plays each event on a timeline of its own.
+func playEvents(t *testing.T, events map[string]yearEvent) {
+	t.Helper()
+	for name, event := range events {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			event.play(newTimeline(t, event.spec))
+		})
+	}
+}
 
 // deploy replaces the spec and reconciles.
 func (l *timeline) deploy(spec string) {
@@ -267,4 +285,40 @@ func TestYear_NeedsNoManualStep(t *testing.T) {
 			l.mustPruneWithin(l.stride)
 		}},
 	})
+}
+
+func TestYear_RecoversFromLossAndRestore(t *testing.T) {
+	t.Parallel()
+	const lost = v1alpha1.ReasonRecordsLost
+	playEvents(t, map[string]yearEvent{
+		"a failed message outlasts a loss": {doctrineOnly, func(l *timeline) {
+			l.enqueue("failed", "orders", "declined")
+			l.destroy("TRUNCATE messenger_inbox")
+			l.operate()
+			l.passStatedEnd(critical(lost), 56*time.Hour, lost)
+			l.mustPruneWithin(3*day, lost)
+			l.drainQueues("declined")
+			l.mustPruneWithin(l.stride)
+		}},
+		"a backup is restored": {rabbitMQWithDoctrine, func(l *timeline) {
+			l.sql("CREATE TEMPORARY TABLE backup AS TABLE messenger_inbox")
+			l.pass(day)
+			l.destroy("DROP TABLE messenger_inbox", symfony.InboxTable, symfony.InboxIndex, "INSERT INTO messenger_inbox TABLE backup")
+			l.operate()
+			l.passStatedEnd(critical(lost), 57*time.Hour)
+			l.mustPruneWithin(3 * day)
+		}},
+	})
+}
+
+// Every second daily run is a mark, so two messages start a day apart. Their records outlive the period.
+func TestYear_KeepsRecordsDuringTwoTrips(t *testing.T) {
+	t.Parallel()
+	l := newTimeline(t, rabbitMQWithDoctrine)
+	for range 2 {
+		l.startTwoTrips()
+		l.pass(day)
+	}
+	l.pass(3 * day)
+	l.mustPruneWithin(2 * day)
 }

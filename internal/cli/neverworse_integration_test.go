@@ -103,24 +103,22 @@ var situations = map[string]struct {
 	}},
 }
 
-// Each situation is played with Symfony alone and with the operator, under both retentions. With a year, the
-// period is a week, so that renewal has to protect the records from our own DELETE.
-func TestOperator_IsNeverWorseThanSymfonyAlone(t *testing.T) {
+// TestOperator_IsNeverWorseThanSymfonyAlone, in the second tier, plays every situation.
+func TestOperator_PreventsSecondEffectFromUndeclaredTable(t *testing.T) {
 	t.Parallel()
-	for name, situation := range situations {
-		for label, retention := range map[string]time.Duration{"7 days": defaultRetention, "1 year": longRetention} {
-			t.Run(name+"/"+label, func(t *testing.T) {
-				t.Parallel()
-				alone, managed := newShop(t, retention, ""), newShop(t, retention, situation.transports)
-				for _, s := range []*shop{alone, managed} {
-					s.wait(2) // The first marks are set.
-					situation.play(s)
-				}
+	playSituation(t, "failure transport in its own table", defaultRetention)
+}
 
-				compareShops(t, alone, managed)
-			})
-		}
+// playSituation plays a situation with Symfony alone and with the operator, and compares the results.
+func playSituation(t *testing.T, name string, retention time.Duration) {
+	t.Helper()
+	situation := situations[name]
+	alone, managed := newShop(t, retention, ""), newShop(t, retention, situation.transports)
+	for _, s := range []*shop{alone, managed} {
+		s.wait(2) // The first marks are set.
+		situation.play(s)
 	}
+	compareShops(t, alone, managed)
 }
 
 // No scan sees this message, which is what all cases of the contract's "If you set a shorter period" share.

@@ -65,3 +65,21 @@ func TestRenewal_ModelDetectsWeakerMarks(t *testing.T) {
 		})
 	}
 }
+
+func TestRenewal_MatchesModelOnDoctrine(t *testing.T) {
+	t.Parallel()
+	verifyRenewal(t, newRenewalModel(t, pgtest.Run(t, pgtest.Options{}), onDoctrine, 2))
+}
+
+// verifyRenewal plays an episode, and requires that only the needed records remain at its end.
+func verifyRenewal(t *testing.T, m *renewalModel) {
+	t.Helper()
+	must.Succeed(t, m.play())
+	t.Logf("retention %s, %d redispatches, %d missed runs", m.options.Retention, m.redispatches, m.missedRuns)
+	if m.redispatches == 0 || m.missedRuns == 0 {
+		t.Error("the episode lacks a redispatch or an outage")
+	}
+	m.settle()
+	must.Succeed(t, m.checkRecords("the pruner"))
+	must.Equal(t, len(m.recordIDs()), len(m.messages), "records left")
+}

@@ -49,27 +49,9 @@ var (
 	noPeriod = deployment{workQueue: redelivery.AMQP, applicationPeriod: 14 * day, period: 14*day - 6*time.Hour}
 )
 
-func TestRenewal_MatchesModelOnDoctrine(t *testing.T) {
-	t.Parallel()
-	verifyRenewal(t, newRenewalModel(t, pgtest.Run(t, pgtest.Options{}), onDoctrine, 2))
-}
-
 func TestRenewal_KeepsRecordOfMessageThatEvadesTwoMarks(t *testing.T) {
 	t.Parallel()
 	must.Succeed(t, newRenewalModel(t, pgtest.Run(t, pgtest.Options{}), onAMQP, 1).playEvasion())
-}
-
-// verifyRenewal plays an episode, and requires that only the needed records remain at its end.
-func verifyRenewal(t *testing.T, m *renewalModel) {
-	t.Helper()
-	must.Succeed(t, m.play())
-	t.Logf("retention %s, %d redispatches, %d missed runs", m.options.Retention, m.redispatches, m.missedRuns)
-	if m.redispatches == 0 || m.missedRuns == 0 {
-		t.Error("the episode lacks a redispatch or an outage")
-	}
-	m.settle()
-	must.Succeed(t, m.checkRecords("the pruner"))
-	must.Equal(t, len(m.recordIDs()), len(m.messages), "records left")
 }
 
 // message is a committed message that can still be redelivered, and so needs its record.

@@ -8,6 +8,8 @@ import (
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
+const day, week = 24 * time.Hour, 168 * time.Hour
+
 // every returns a deployment.resumes function that pauses scans at the start of each period.
 func every(period, pause time.Duration) func(time.Duration) time.Duration {
 	return func(at time.Duration) time.Duration { return at + max(0, pause-(at%period+period)%period) }
@@ -38,37 +40,25 @@ func stockDeployment(t *testing.T, workQueue redelivery.Type) deployment {
 	return d
 }
 
-// Every episode checks that no needed record is deleted, that every scan meets its deadline, and that
-// the cutoff advances. The last one continues for three years.
-func TestRenewal_ProgressesThroughYearsOfPauses(t *testing.T) {
-	const day, week = 24 * time.Hour, 168 * time.Hour
-	nights, weekends := every(day, 11*time.Hour), every(week, 59*time.Hour)
-	for name, resumes := range map[string]func(time.Duration) time.Duration{
-		"four hours each night": every(day, 4*time.Hour),
-		"daily":                 every(day, day),
-		"weekends":              every(week, 60*time.Hour),
-		"daily on weekdays":     func(at time.Duration) time.Duration { return every(week, 2*day)(every(day, day)(at)) },
-		"one long pause":        every(3*week, 108*time.Hour),
-		"office hours":          func(at time.Duration) time.Duration { return weekends(nights(at)) },
-	} {
-		for _, workQueue := range []redelivery.Type{
-			redelivery.Doctrine, redelivery.AMQP, redelivery.Redis, redelivery.SQS, redelivery.Beanstalkd,
-			redelivery.MongoDB, redelivery.AmpSQL, redelivery.Custom,
-		} {
-			t.Run(name+"/"+string(workQueue), func(t *testing.T) {
-				d := stockDeployment(t, workQueue)
-				d.resumes = resumes
-				var e *episode
-				for seed := uint64(0); seed < 100 && (e == nil || e.violation == ""); seed++ {
-					e = runEpisode(d, seed)
-				}
-				if e.wait(3 * 365 * day); e.violation != "" {
-					t.Fatal(e)
-				}
-				must.Equal(t, e.row.Written.Sub(e.limit()) < 2*week, true, "the cutoff trails by less than two weeks")
-			})
-		}
+// TestRenewal_ProgressesThroughYearsOfPauses, in the second tier, has the other pauses and brokers.
+func TestRenewal_ProgressesThroughYearsOfWeekends(t *testing.T) {
+	checkPauses(t, redelivery.AMQP, every(week, 60*time.Hour))
+}
+
+// checkPauses checks in every episode that no needed record is deleted, that every scan meets its deadline,
+// and that the cutoff advances. The last episode continues for three years.
+func checkPauses(t *testing.T, workQueue redelivery.Type, resumes func(time.Duration) time.Duration) {
+	t.Helper()
+	d := stockDeployment(t, workQueue)
+	d.resumes = resumes
+	var e *episode
+	for seed := uint64(0); seed < 100 && (e == nil || e.violation == ""); seed++ {
+		e = runEpisode(d, seed)
 	}
+	if e.wait(3 * 365 * day); e.violation != "" {
+		t.Fatal(e)
+	}
+	must.Equal(t, e.row.Written.Sub(e.limit()) < 2*week, true, "the cutoff trails by less than two weeks")
 }
 
 // The deadline looks only at the last scan. If that scan has missed a message, the record is older than the

@@ -131,8 +131,11 @@ func TestRenewal_CoversDowntimeBeforeRedispatch(t *testing.T) {
 	}
 }
 
-// Twenty retries take two weeks, which is far longer than the window.
-func TestRenewal_CoversRetriesInScannedFailureQueue(t *testing.T) {
+func TestRenewal_CoversRetriesInScannedFailureQueue(t *testing.T) { checkLongRetries(t, 20) }
+
+// checkLongRetries plays episodes with twenty retries. They take two weeks, which is far longer than the window.
+func checkLongRetries(t *testing.T, episodes uint64) {
+	t.Helper()
 	for _, kind := range []redelivery.Type{redelivery.Doctrine, redelivery.Redis} {
 		d := stockDeployment(t, redelivery.Doctrine)
 		d.transports[1].Type, d.transports[1].Retry = kind, withRetries(20)
@@ -141,7 +144,7 @@ func TestRenewal_CoversRetriesInScannedFailureQueue(t *testing.T) {
 		d.routes = []Route{must.Get(RouteOf("orders", d.transports)).Or(t)}
 		d.configure(d.transports)
 		must.Equal(t, d.required < 72*time.Hour, true, kind, d.required)
-		for seed := range uint64(500) {
+		for seed := range episodes {
 			if e := runEpisode(d, seed); e.violation != "" {
 				t.Fatal(e)
 			}

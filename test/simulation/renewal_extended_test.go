@@ -1,0 +1,7 @@
+//go:build integration && extended
+
+package simulation
+
+import "testing"
+
+func TestRenewal_CoversRetriesInManyEpisodes(t *testing.T) { checkLongRetries(t, 500) }
