@@ -97,6 +97,26 @@ func TestPrune_PrintsDeleteForRowThatWithholdsRecords(t *testing.T) {
 	i.expect(i.prune(o), ResultDone, ReasonCompleted, 999)
 }
 
+func TestPrune_HonorsOnlyKeepOfOtherVersion(t *testing.T) {
+	t.Parallel()
+	i, o := newApplication(t)
+	i.markedAgo(o, time.Minute)
+	i.exec("UPDATE messenger_inbox SET message_id = replace(message_id, 'v1 ', '') WHERE consumer = $1", lease.TransportName)
+	unversioned := i.leaseIDs()
+	i.expect(i.prune(o), ResultDone, ReasonHeld, 0)
+	must.Contain(t, i.leaseIDs(), unversioned)
+
+	i.markedAgo(o, time.Minute)
+	i.plant("v2 keep=504h0m0s epoch=7 #A", time.Hour)
+	report := i.prune(o)
+	i.expect(report, ResultDone, ReasonCompleted, 0)
+	must.Contain(t, report.Message, "21d")
+
+	_, statement, _ := strings.Cut(report.Message, "run: ")
+	i.exec(statement)
+	i.expect(i.prune(o), ResultDone, ReasonCompleted, 999)
+}
+
 func TestPrune_IgnoresMarksOfOtherRow(t *testing.T) {
 	t.Parallel()
 	i, o := newApplication(t)

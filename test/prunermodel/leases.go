@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"regexp"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -33,12 +34,12 @@ type leaseRow struct {
 }
 
 var (
-	leaseRowFormat = regexp.MustCompile(`^queues=(\S+) keep=(\S+) spacings=`)
+	leaseRowFormat = regexp.MustCompile(`^(?:v\d+ )?queues=(\S+) keep=(\S+) spacings=`)
 	lateRow        = leaseRow{queues: "late", keep: lateKeep, marks: noTime}
 )
 
 func (l leaseRow) id() string {
-	return fmt.Sprintf("queues=%s keep=%s spacings=model since=%[3]s marks=%[3]s %[3]s %[3]s ended=%[3]s snapshots=false #MODEL",
+	return fmt.Sprintf("v1 queues=%s keep=%s spacings=model since=%[3]s marks=%[3]s %[3]s %[3]s ended=%[3]s snapshots=false #MODEL",
 		l.queues, l.keep, l.marks)
 }
 
@@ -104,7 +105,7 @@ func (r records) kept(j job, now time.Time) time.Duration {
 	return kept
 }
 
-// addLeases adds random lease rows of other manifests.
+// addLeases adds random lease rows of other manifests and versions.
 func (c *content) addLeases(d random, s timing) {
 	if !d.chance(40) {
 		return
@@ -113,7 +114,8 @@ func (c *content) addLeases(d random, s timing) {
 		c.transports, c.ids = append(c.transports, new(lease.TransportName)), append(c.ids, &id)
 		c.times = append(c.times, new(leaseTime(s.now.Add(-age))))
 	}
-	for range d.between(1, 6) {
+	versions := []string{"v1 ", "v2 ", ""}
+	for n := range d.between(1, 6) {
 		l := leaseRow{
 			queues: fmt.Sprintf("%010x", d.Uint64N(1<<40)),
 			marks:  pick(d, noTime, "20200101T000000Z"),
@@ -127,7 +129,7 @@ func (c *content) addLeases(d random, s timing) {
 			l.keep = pick(d, time.Second, s.retention, 2*s.retention)
 			age = l.keep + time.Hour + d.within(200*day)
 		}
-		add(l.id(), age)
+		add(strings.Replace(l.id(), "v1 ", versions[n%len(versions)], 1), age)
 	}
 	if d.chance(5) {
 		add("another format", time.Hour)

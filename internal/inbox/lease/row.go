@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -13,7 +14,9 @@ const (
 	TransportName = "messaginginbox.lease"
 
 	// idFormat is a row's message id. The suffix is random, so that a restored row collides with no later one.
-	idFormat   = "queues=%s keep=%s spacings=%s since=%s marks=%s %s %s ended=%s snapshots=%t #%s"
+	// Users' tables store it: raise the version if the form or the meaning of a field changes. Every version
+	// must retain " keep=%s ", which the other versions read.
+	idFormat   = "v1 queues=%s keep=%s spacings=%s since=%s marks=%s %s %s ended=%s snapshots=%t #%s"
 	timeFormat = "20060102T150405Z"
 	// none is the digest of nothing.
 	none = "none"
@@ -26,6 +29,7 @@ type Key struct {
 	// Keep is Rule.Keep.
 	Keep time.Duration
 	// Spacings is a digest of both spacings, so that no manifest can use the closer marks of another.
+	// It is empty in a row of another version, so that no run takes such a row for its own.
 	Spacings string
 }
 
@@ -73,26 +77,35 @@ func (r Row) NewID() string {
 		down(r.Cutoffs[0]), down(r.Cutoffs[1]), down(r.Cutoffs[2]), up(r.LastEnded), r.Snapshots, rand.Text()[:8])
 }
 
-// Decode is the inverse of NewID. An id of another format gives a row that binds nothing.
+// Decode is the inverse of NewID. An id of another version or format gives a row without a scan or marks.
+// Its Keep binds if it can be read.
 func Decode(id string, written time.Time) Row {
-	unbinding := Row{ID: id, Written: written, Key: Key{Queues: none}}
-	row := Row{ID: id, Written: written}
-	var keep, suffix string
-	var times [5]string
-	_, err := fmt.Sscanf(id, idFormat, &row.Queues, &keep, &row.Spacings,
-		&times[0], &times[1], &times[2], &times[3], &times[4], &row.Snapshots, &suffix)
+	keep, err := readKeep(id)
+	keepOnly := Row{ID: id, Written: written, Key: Key{Queues: none, Keep: keep}}
 	if err != nil {
-		return unbinding
+		return keepOnly
 	}
-	if row.Keep, err = time.ParseDuration(keep); err != nil {
-		return unbinding
+	row := keepOnly
+	var skipped string
+	var times [5]string
+	_, err = fmt.Sscanf(id, idFormat, &row.Queues, &skipped, &row.Spacings,
+		&times[0], &times[1], &times[2], &times[3], &times[4], &row.Snapshots, &skipped)
+	if err != nil {
+		return keepOnly
 	}
 	for i, field := range []*time.Time{&row.Since, &row.Cutoffs[0], &row.Cutoffs[1], &row.Cutoffs[2], &row.LastEnded} {
 		if *field, err = time.Parse(timeFormat, times[i]); err != nil {
-			return unbinding
+			return keepOnly
 		}
 	}
 	return row
+}
+
+// readKeep returns the keep in an id of any version, or 0 and an error.
+func readKeep(id string) (time.Duration, error) {
+	_, rest, _ := strings.Cut(id, " keep=")
+	keep, _, _ := strings.Cut(rest, " ")
+	return time.ParseDuration(keep)
 }
 
 // KeepPattern returns a pattern for SQL's LIKE that matches the ids of the rows with this Keep.

@@ -17,6 +17,23 @@ func fullRow() Row {
 	}
 }
 
+// storedID is fullRow as users' tables store it. A change of this text needs a new version.
+const storedID = "v1 queues=fa424aa1 keep=60h0m0s spacings=45a02927 since=20260101T050000Z " +
+	"marks=20260101T010000Z 20260101T020000Z 20260101T030000Z ended=20260101T040000Z snapshots=true #LQZIFYEE"
+
+func TestNewID_WritesVersion1(t *testing.T) {
+	fields, suffix, _ := strings.Cut(fullRow().NewID(), "#")
+	must.Equal(t, fields+"#LQZIFYEE", storedID)
+	must.Equal(t, len(suffix), 8)
+}
+
+func TestDecode_ReadsVersion1(t *testing.T) {
+	want := fullRow()
+	want.ID = storedID
+	want.Written = at(6)
+	must.Equal(t, Decode(storedID, at(6)), want)
+}
+
 func TestDecode_InvertsNewID(t *testing.T) {
 	for name, row := range map[string]Row{
 		"all fields":      fullRow(),
@@ -50,14 +67,41 @@ func TestNewID_FitsSymfonysColumn(t *testing.T) {
 	must.Equal(t, len(id) <= maxIDLength, true, len(id), id)
 }
 
-func TestDecode_OtherFormatsBindNothing(t *testing.T) {
+func TestDecode_OtherVersionBindsOnlyByKeep(t *testing.T) {
+	for name, id := range map[string]string{
+		"no version":   strings.TrimPrefix(storedID, "v1 "),
+		"version 2":    strings.Replace(storedID, "v1", "v2", 1),
+		"version 10":   strings.Replace(storedID, "v1", "v10", 1),
+		"other fields": "v2 keep=60h0m0s epoch=7 #A",
+		"truncated":    storedID[:len(storedID)/2],
+		"invalid time": strings.Replace(storedID, "ended=2026", "ended=year", 1),
+	} {
+		row := Decode(id, at(6))
+		must.Equal(t, row.Marks, Marks{}, name)
+		must.Equal(t, row.Since, never, name)
+
+		set := Set{Now: at(65), Rows: []Row{row}}
+		must.Equal(t, set.LimitByKeep().Before, at(5), name)
+		must.Equal(t, set.LastScan(), never, name)
+		for _, scan := range []Scan{complete, {}} {
+			must.Equal(t, set.Writes(Row{Key: KeyOf(withBroker, scan)})[0].Replaces, "", name, "the row is overwritten")
+		}
+
+		set.Now = at(175)
+		must.Equal(t, set.LimitByKeep(), Limit{Before: at(175)}, name)
+		must.EqualList(t, set.StaleIDs(), []string{id})
+	}
+}
+
+func TestDecode_IDWithoutKeepBindsNothing(t *testing.T) {
 	valid := fullRow().NewID()
 	for _, id := range []string{
 		"",
 		"49634450af claim transport=async retention=46h53m2s scope=3c5530040caf #LQZIFYEEVEFM",
-		valid[:len(valid)/2],
+		"v2 keep= 60h0m0s #A",
+		"v2 upkeep=60h0m0s #A",
+		"v2 keep=-60h0m0s #A",
 		strings.Replace(valid, "keep=60h", "keep=60d", 1),
-		strings.Replace(valid, "ended=2026", "ended=year", 1),
 	} {
 		set := Set{Now: at(1), Rows: []Row{Decode(id, at(0))}}
 		must.Equal(t, set.LimitByKeep(), Limit{Before: at(1)}, id)
