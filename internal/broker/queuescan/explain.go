@@ -147,14 +147,17 @@ func explainDoctrine(target Target, err error) error {
 	}
 	failure := postgres.Classify(err)
 	_, inLogin := errors.AsType[*postgres.ConnectError](err)
+	isWrongTable := failure.Reason == errclass.ReasonSchemaMismatch || failure.Reason == errclass.ReasonAmbiguousTable
 	switch {
+	case errors.Is(err, postgres.ErrNotFound) && target.WithoutManifest:
+		return explainf("%s has no table %s", target.Server(), table)
 	case errors.Is(err, postgres.ErrNotFound):
 		return explainf("%s has no table %s: run the application's migrations or messenger:setup-transports, or check queue.table",
 			target.Server(), table)
 	case errors.Is(err, context.DeadlineExceeded) && !inLogin:
 		return explainf("%s did not answer in time: check its load", target.Server())
-	case failure.Reason == errclass.ReasonSchemaMismatch, failure.Reason == errclass.ReasonAmbiguousTable:
-		failure.Message += " (see queue.table)"
+	case isWrongTable && !target.WithoutManifest:
+		return explainf("%s (see queue.table)", failure.Message)
 	}
 	return explainf("%s", failure.Message)
 }

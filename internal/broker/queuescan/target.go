@@ -38,6 +38,8 @@ type Target struct {
 	Place Place
 	// InboxSchema is the schema of the inbox table, if known. See resolveAndLock.
 	InboxSchema string
+	// WithoutManifest omits the advice to check queue.table from errors.
+	WithoutManifest bool
 	// Limits apply to the connections of a Doctrine transport.
 	Limits postgres.Limits
 	// Access is ignored for Doctrine transports, whose postgres.Config has the same settings.

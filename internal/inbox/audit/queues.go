@@ -12,12 +12,6 @@ import (
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
-// manifestHints removes advice about manifest fields from errors about tables that no manifest names.
-var manifestHints = strings.NewReplacer(
-	": check queue.table", "",
-	": run the application's migrations or messenger:setup-transports, or check queue.table", "",
-	" (see queue.table)", "")
-
 // scanQueues reads the declared queues, and then the tables that were not among them.
 func (a *auditor) scanQueues(ctx context.Context, config *postgres.Config) error {
 	found, err := a.findTables(ctx)
@@ -42,6 +36,7 @@ func (a *auditor) scanQueues(ctx context.Context, config *postgres.Config) error
 			continue
 		}
 		target := queuescan.NewDoctrineTarget(table, "doctrine://default", found.Place(table), config)
+		target.WithoutManifest = true
 		failedBefore := a.failed
 		err := a.scan(ctx, target)
 		checksManifest := a.options.Targets != nil && a.options.List == nil
@@ -54,7 +49,7 @@ func (a *auditor) scanQueues(ctx context.Context, config *postgres.Config) error
 		}
 		if err != nil {
 			cause := cmp.Or(errors.Unwrap(err), err) // The outer error names a transport, but this is a table.
-			a.problem("%s (use --queue-table to read another table)", manifestHints.Replace(cause.Error()))
+			a.problem("%s (use --queue-table to read another table)", cause)
 		}
 	}
 	a.report.SkippedTables = slices.DeleteFunc(copies, a.hasRead)
