@@ -103,7 +103,6 @@ func checkAll(ctx context.Context, inboxes []*v1alpha1.MessagingInbox, env runco
 	reports := make([]checkReport, 0, len(inboxes))
 	for _, result := range standalone.Manifests(ctx, inboxes, env) {
 		inbox := result.MessagingInbox
-		disclaimLosses(inbox.Status.Conditions)
 		reports = append(reports, checkReport{
 			Namespace:         inbox.Namespace,
 			Name:              inbox.Name,
@@ -117,22 +116,6 @@ func checkAll(ctx context.Context, inboxes []*v1alpha1.MessagingInbox, env runco
 		})
 	}
 	return reports
-}
-
-// disclaimLosses changes RecordsProtected from True to Unknown. Finding a loss requires the status of an
-// earlier reconcile, which a check does not have.
-func disclaimLosses(conditions []metav1.Condition) {
-	protected := meta.FindStatusCondition(conditions, v1alpha1.ConditionRecordsProtected)
-	if protected == nil || protected.Status != metav1.ConditionTrue {
-		return
-	}
-	message := "The check does not look for lost records."
-	if hasNote := protected.Message != policy.RecordsProtected(nil).Message; hasNote {
-		message += " " + protected.Message
-	}
-	protected.Status = metav1.ConditionUnknown
-	protected.Reason = v1alpha1.ReasonNotInspected
-	protected.Message = message
 }
 
 func printChecks(command *cobra.Command, format string, checks []checkReport) error {

@@ -109,7 +109,7 @@ func untilDrained(inbox *v1alpha1.MessagingInbox, id string) string {
 // restore those records, so this is no warning.
 const oldMessagesNote = "Symfony may have deleted the records of old waiting messages before renewal began. " + checkBeforeRetry
 
-// recordsProtected extends RecordsProtected with oldMessagesNote.
+// recordsProtected extends RecordsProtected with oldMessagesNote, and is Unknown if no loss could be seen.
 func recordsProtected(in *inputs, warnings []v1alpha1.Warning, schema *v1alpha1.SchemaStatus, scan *v1alpha1.ScanResult) metav1.Condition {
 	protected := RecordsProtected(warnings)
 	neverConnected := schema == nil // It stays during an outage.
@@ -117,6 +117,8 @@ func recordsProtected(in *inputs, warnings []v1alpha1.Warning, schema *v1alpha1.
 	case protected.Status != metav1.ConditionTrue:
 	case neverConnected:
 		return isUnknown(protected.Type, v1alpha1.ReasonNotInspected, "The records were not inspected.")
+	case in.facts.Standalone: // Finding a loss requires the status of an earlier reconcile.
+		return isUnknown(protected.Type, v1alpha1.ReasonNotInspected, "The check does not look for lost records.")
 	case foundOldMessages(in, scan):
 		protected.Message = oldMessagesNote
 	}
@@ -136,9 +138,6 @@ func firstScanEvents(in *inputs, renewal *v1alpha1.RenewalStatus, scan *v1alpha1
 // foundOldMessages reports whether the last scan found a message whose record could have expired before
 // renewal began, which it does when the resource is created.
 func foundOldMessages(in *inputs, scan *v1alpha1.ScanResult) bool {
-	if in.facts.Standalone {
-		return false // A check cannot tell when renewal began.
-	}
 	if scan == nil || scanFailed(scan) {
 		return false
 	}

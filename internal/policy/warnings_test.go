@@ -102,7 +102,9 @@ func TestEvaluate_NotesMessagesFromBeforeRenewalWithoutWarning(t *testing.T) {
 
 			check := newWorld(t, ordinary+test.spec)
 			check.facts.Standalone, check.facts.Scan = true, test.scan
-			must.Equal(t, noted(check.step()), false, "inbox check cannot tell when renewal began")
+			check.step().mustBe(v1alpha1.ConditionRecordsProtected, metav1.ConditionUnknown, v1alpha1.ReasonNotInspected)
+			must.Equal(t, conditionOf(check.Decision, v1alpha1.ConditionRecordsProtected).Message, "The check does not look for lost records.")
+			must.Equal(t, len(check.Events), 0, "inbox check cannot tell when renewal began")
 		})
 	}
 }
