@@ -48,7 +48,10 @@ type listPrinter struct {
 }
 
 // listRow holds the cells of one message.
-type listRow struct{ row, age, class, id, verdict string }
+type listRow struct {
+	row, age, class, id, label string
+	verdict                    audit.Verdict // decides the color of label
+}
 
 func newListPrinter(format string, verdicts []string) *listPrinter {
 	return &listPrinter{
@@ -64,7 +67,8 @@ func (p *listPrinter) print(e audit.Entry, now time.Time) error {
 	if p.asJSON {
 		return p.printElement(e)
 	}
-	row := listRow{row: e.Row, age: "-", class: cmp.Or(e.Class, "-"), id: cmp.Or(e.MessageID, "-"), verdict: string(e.Verdict)}
+	row := listRow{row: e.Row, age: "-", class: cmp.Or(e.Class, "-"), id: cmp.Or(e.MessageID, "-"), verdict: e.Verdict}
+	row.label = string(e.Verdict)
 	if !e.Queued.IsZero() {
 		row.age = duration.HumanDuration(max(now.Sub(e.Queued), 0))
 	}
@@ -72,7 +76,7 @@ func (p *listPrinter) print(e audit.Entry, now time.Time) error {
 		if !slices.Contains(p.reasons, e.Reason) {
 			p.reasons = append(p.reasons, e.Reason)
 		}
-		row.verdict = unknownLabel(slices.Index(p.reasons, e.Reason))
+		row.label = unknownLabel(slices.Index(p.reasons, e.Reason))
 	}
 	heading := e.Source + ":"
 	if e.Queue != "" {
@@ -125,10 +129,10 @@ func (p *listPrinter) finish(out io.Writer) error {
 
 // writeListTable aligns the rows below a header. Class names get the width that the other columns leave.
 func writeListTable(text *bytes.Buffer, s stream, messages []listRow) {
-	rows := append([]listRow{{"ROW", "AGE", "CLASS", "MESSAGE ID", "VERDICT"}}, messages...)
+	rows := append([]listRow{{row: "ROW", age: "AGE", class: "CLASS", id: "MESSAGE ID", label: "VERDICT"}}, messages...)
 	var widths [4]int
 	for _, r := range rows {
-		for i, cell := range []string{r.row, r.age, r.id, r.verdict} {
+		for i, cell := range []string{r.row, r.age, r.id, r.label} {
 			widths[i] = max(widths[i], utf8.RuneCountInString(cell))
 		}
 	}
@@ -141,7 +145,8 @@ func writeListTable(text *bytes.Buffer, s stream, messages []listRow) {
 	table := tabwriter.NewWriter(text, 0, 0, columnGap, ' ', 0) // A write to a buffer cannot fail.
 	for i, r := range rows {
 		class := shortenClass(r.class, classWidth)
-		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", s.clean(r.row), r.age, s.clean(class), s.clean(r.id), paintVerdict(s, r.verdict))
+		label := paintVerdict(s, r.verdict, r.label)
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", s.clean(r.row), r.age, s.clean(class), s.clean(r.id), label)
 		if (i+1)%alignedLines == 0 {
 			_ = table.Flush()
 		}
@@ -150,9 +155,8 @@ func writeListTable(text *bytes.Buffer, s stream, messages []listRow) {
 }
 
 // paintVerdict colors a verdict that speaks against a retry. NoRecord stays plain, because it is no assurance.
-func paintVerdict(s stream, label string) string {
-	verdict, _, _ := strings.Cut(label, " ")
-	switch audit.Verdict(verdict) {
+func paintVerdict(s stream, verdict audit.Verdict, label string) string {
+	switch verdict {
 	case audit.Handled:
 		return s.Bad(label)
 	case audit.Unknown, audit.NoID, audit.Unreadable:
@@ -177,26 +181,21 @@ func shortenClass(class string, width int) string {
 // legend explains the verdicts that occur in the list.
 func (p *listPrinter) legend(s stream) string {
 	text := "What the verdicts mean:\n"
-	line := func(label, meaning string) {
-		padding := strings.Repeat(" ", max(len(unknownLabel(0))-len(label), 0))
-		text += "  " + paintVerdict(s, label) + padding + "  " + s.clean(meaning) + "\n"
+	line := func(verdict audit.Verdict, label, meaning string) {
+		if p.found[verdict] {
+			padding := strings.Repeat(" ", max(len(unknownLabel(0))-len(label), 0))
+			text += "  " + paintVerdict(s, verdict, label) + padding + "  " + s.clean(meaning) + "\n"
+		}
 	}
-	if p.found[audit.Handled] {
-		line(string(audit.Handled), "The inbox has a record of the message. Its work is done, so it needs no retry.")
-	}
-	if p.found[audit.NoRecord] {
-		line(string(audit.NoRecord), "The inbox has no record of the message, so a retry runs the handlers. "+
-			"The work may still have been done if the inbox was off or records were lost.")
-	}
+	explain := func(verdict audit.Verdict, meaning string) { line(verdict, string(verdict), meaning) }
+	explain(audit.Handled, "The inbox has a record of the message. Its work is done, so it needs no retry.")
+	explain(audit.NoRecord, "The inbox has no record of the message, so a retry runs the handlers. "+
+		"The work may still have been done if the inbox was off or records were lost.")
 	for i, reason := range p.reasons {
-		line(unknownLabel(i), reason+" "+checkApplicationData)
+		line(audit.Unknown, unknownLabel(i), reason+" "+checkApplicationData)
 	}
-	if p.found[audit.NoID] {
-		line(string(audit.NoID), "The message has no id, so the inbox cannot record it. "+checkApplicationData)
-	}
-	if p.found[audit.Unreadable] {
-		line(string(audit.Unreadable), "The id of the message cannot be read. Pruning can stay on hold until you retry or "+
-			"remove the message. "+checkApplicationData)
-	}
+	explain(audit.NoID, "The message has no id, so the inbox cannot record it. "+checkApplicationData)
+	explain(audit.Unreadable, "The id of the message cannot be read. Pruning can stay on hold until you retry or "+
+		"remove the message. "+checkApplicationData)
 	return text
 }
