@@ -92,27 +92,19 @@ func (p *pruneFlags) run(command *cobra.Command) error {
 		return errors.Join(runner.Publish(command.OutOrStdout(), "", report), err)
 	}
 	out := newStream(command.OutOrStdout())
-	text := scanText(scan, report.DryRun) + sentence(outcomeText(out, report)) + "\n"
+	text := scanText(scan, report.DryRun) + outcomeText(out, report) + "\n"
 	if plan.NoRecords && err == nil {
 		text += noRecordsNote(out) + "\n"
 	}
 	return errors.Join(out.print(text), err)
 }
 
-// sentence adds a full stop, unless the text ends with an SQL statement, which the user may copy.
-func sentence(text string) string {
-	if strings.HasSuffix(text, ";") {
-		return text
-	}
-	return text + "."
-}
-
 // outcomeText summarizes a run. It omits the message of an unfinished run, which is part of the error.
 func outcomeText(out stream, report pruner.Report) string {
-	message := out.clean(strings.TrimSuffix(report.Message, "."))
+	message := out.clean(report.Message)
 	switch {
 	case report.Result != pruner.ResultDone:
-		return fmt.Sprintf("%s (%s)", out.Bad(report.Result), report.Reason)
+		return fmt.Sprintf("%s (%s).", out.Bad(report.Result), report.Reason)
 	case scanError(runner.ScanResult(report.Scan)) != nil:
 		return out.Bad("Scan failed:") + " " + message
 	case lateError(report.Scan) != nil:
