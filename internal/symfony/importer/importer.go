@@ -79,7 +79,11 @@ func (s *section) set(path string, value, fallback any, match matcher) {
 type Problem struct {
 	Value   messenger.Value
 	Message string
+	cause   problemCause
 }
+
+// problemCause is equal for the problems that one step fixes. It is zero if that step concerns the dump.
+type problemCause struct{ key, reason, missingVariables string }
 
 // Problems is the error for unknown and invalid values.
 type Problems []Problem
@@ -96,18 +100,17 @@ func (p Problems) Error() string {
 // Otherwise the message is the value's key followed by reason. Each cause is reported once.
 func (r *Result) reject(value messenger.Value, reason string) {
 	message := value.Key + " " + reason
-	cause := message
+	cause := problemCause{key: value.Key, reason: reason}
 	if value.IsUnknown() {
-		cause = r.config.Advice(value)
-		message = value.Key + " is unknown. " + cause
-		// If no variable is missing, an unread file may define the value. UnreadWarning names those
-		// files and also ends with cause, so the duplicate check below still works.
-		if len(value.MissingVariables()) == 0 {
-			message = value.Key + " is unknown. " + cmp.Or(r.config.UnreadWarning(), cause)
+		cause = problemCause{missingVariables: strings.Join(value.MissingVariables(), " ")}
+		advice := r.config.Advice(value)
+		if cause.missingVariables == "" { // An unread file may define the value.
+			advice = cmp.Or(r.config.UnreadWarning(), advice)
 		}
+		message = value.Key + " is unknown. " + advice
 	}
-	if !slices.ContainsFunc(r.problems, func(p Problem) bool { return strings.HasSuffix(p.Message, cause) }) {
-		r.problems = append(r.problems, Problem{value, message})
+	if !slices.ContainsFunc(r.problems, func(p Problem) bool { return p.cause == cause }) {
+		r.problems = append(r.problems, Problem{Value: value, Message: message, cause: cause})
 	}
 }
 
