@@ -8,7 +8,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/inbox/tablestats"
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/telemetry/metrics"
@@ -175,7 +174,7 @@ func oldestScannedMessages(
 	byQueue := map[queueKey]*metav1.Time{}
 	var oldestUndeclared *metav1.Time
 	for _, queue := range scan.Queues { // oldest first
-		key := queueKey{name: queue.Queue, isStream: queuescan.ParseSource(queue.Source).IsStream()}
+		key := queueKey{name: queue.Queue, isStream: queue.Table == ""}
 		byQueue[key] = cmp.Or(byQueue[key], queue.OldestMessage)
 		if !declared[queue.Queue] {
 			oldestUndeclared = cmp.Or(oldestUndeclared, queue.OldestMessage)

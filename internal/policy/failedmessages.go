@@ -51,12 +51,11 @@ func failedMessagesMayWait(spec *v1alpha1.MessagingInboxSpec, scan *v1alpha1.Sca
 
 // isQueueOf reports whether a scanned queue is known to be the queue of the transport.
 func isQueueOf(t *v1alpha1.Transport, q v1alpha1.ScannedQueue) bool {
-	source, _, _ := strings.Cut(q.Source, " at ") // A source is NAME or "NAME at SERVER".
 	if t.Type == v1alpha1.TransportRedis {
-		return strings.HasPrefix(source, "stream ") && q.Queue == string(t.Name)
+		return q.Table == "" && q.Queue == string(t.Name)
 	}
 	namesQueue := t.Queue != nil && t.Queue.Name != ""
-	inItsTable := strings.HasSuffix("."+source, "."+doctrineTable(t))
+	inItsTable := strings.HasSuffix("."+q.Table, "."+doctrineTable(t))
 	return namesQueue && inItsTable && q.Queue == t.Queue.Name
 }
 

@@ -2,8 +2,11 @@ package queuescan
 
 import "strings"
 
-// serverSeparator precedes the server in the text form of a Source.
-const serverSeparator = " at "
+// The text form of a Source is a format, not prose: reports carry it, and the lease row stores its digest.
+const (
+	serverSeparator = " at "
+	streamPrefix    = "stream "
+)
 
 // Source identifies a table or stream that holds waiting messages. It never contains credentials.
 // Reports and the status use its text form, NAME or "NAME at SERVER".
@@ -26,7 +29,7 @@ func ParseSource(text string) Source {
 func (s Source) InInboxDatabase() bool { return s.Server == "" }
 
 // IsStream reports whether the source is a Redis stream.
-func (s Source) IsStream() bool { return strings.HasPrefix(s.Name, "stream ") }
+func (s Source) IsStream() bool { return strings.HasPrefix(s.Name, streamPrefix) }
 
 // String returns the text form.
 func (s Source) String() string {

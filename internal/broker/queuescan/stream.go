@@ -33,7 +33,7 @@ func scanStream(ctx context.Context, target Target, details bool, visit func(Mes
 	}
 
 	stream, delayed := target.streamKeys()
-	source := Source{Name: "stream " + stream, Server: target.keyspace()}
+	source := Source{Name: streamPrefix + stream, Server: target.keyspace()}
 	visitEntry := func(row, entry string) error {
 		m := Message{Source: source, Queue: target.Transport, Transport: target.Transport, Row: row, Created: entryTime(row)}
 		readEntry(entry).fill(&m, details)
