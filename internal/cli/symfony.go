@@ -86,8 +86,7 @@ code. Exit code 1 means that there is no manifest to apply.` + symfonyInputHelp,
 				return err
 			}
 			if result.Unsupported == nil {
-				_ = printFindings(command.ErrOrStderr(), result.Messages()) // The manifest matters more.
-				err = printImportFindings(command, config)
+				err = printImportFindings(newStream(command.ErrOrStderr()), result, config)
 			}
 			_, writeErr := command.OutOrStdout().Write(content)
 			return errors.Join(err, writeErr, result.Unsupported)
@@ -102,12 +101,19 @@ code. Exit code 1 means that there is no manifest to apply.` + symfonyInputHelp,
 	return command
 }
 
-// printImportFindings prints lint's findings, so that the user sees them before deploying the manifest.
-func printImportFindings(command *cobra.Command, config *messenger.Configuration) error {
+// printImportFindings prints the TODOs, the notes and lint's findings, so that the user sees them before
+// deploying the manifest.
+func printImportFindings(s stream, result *importer.Result, config *messenger.Configuration) error {
+	var text string
+	for _, todo := range result.Todos() {
+		text += s.Caution("TODO:") + " " + s.clean(todo) + "\n"
+	}
+	text += s.clean(result.Notes())
 	report, err := lint.Run(config, nil, nil)
 	if report = report.ForImport(); len(report.Findings) > 0 {
-		_ = printFindings(command.ErrOrStderr(), "\nFindings of inbox lint:\n"+report.String())
+		text += "\nFindings of inbox lint:\n" + report.Text(s.Bad, s.Caution, s.Good)
 	}
+	_ = s.print(text) // The manifest matters more.
 	return err
 }
 
@@ -169,7 +175,8 @@ func printLintReport(out io.Writer, report lint.Report, format string, strict bo
 	var err error
 	switch format {
 	case outputText:
-		err = printFindings(out, report.String())
+		s := newStream(out)
+		err = s.print(report.Text(s.Bad, s.Caution, s.Good))
 	case outputJSON:
 		err = printJSON(out, report)
 	default:

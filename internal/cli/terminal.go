@@ -109,21 +109,3 @@ func printWarning(out io.Writer, format string, arguments ...any) {
 	s := newStream(out)
 	_ = s.print(s.Caution("Warning:") + " " + s.clean(fmt.Sprintf(format+"\n", arguments...)))
 }
-
-// findingLabel matches the labels of lint and import. Their text comes from the user's own files.
-var findingLabel = regexp.MustCompile(`(?m)^((error|warning)\[[\w-]+\]|TODO|  fix):`)
-
-// printFindings prints the text of lint or import, and colors its labels.
-func printFindings(out io.Writer, text string) error {
-	s := newStream(out)
-	return s.print(findingLabel.ReplaceAllStringFunc(s.clean(text), func(label string) string {
-		switch {
-		case strings.HasPrefix(label, "error"):
-			return s.Bad(label)
-		case label == "  fix:":
-			return "  " + s.Good("fix:")
-		default:
-			return s.Caution(label)
-		}
-	}))
-}

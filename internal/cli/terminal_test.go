@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/internal/inbox/audit"
+	"github.com/messaginginbox/operator/internal/symfony/lint"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/terminal"
 )
@@ -65,12 +66,19 @@ func TestStream_KeepsCommandsOnOneLine(t *testing.T) {
 	}
 }
 
-func TestPrintFindings_ColorsLabels(t *testing.T) {
+func TestPrintLintReport_ColorsOnlyLabels(t *testing.T) {
 	terminal.AllowColors(t)
+	report := lint.Report{Unconfirmed: []string{"\x1b[2J"}}
+	for _, severity := range []lint.Severity{lint.Error, lint.Warning, lint.Note} {
+		rule := &lint.Rule{ID: "a-b", Severity: severity, Summary: "c", Fix: "d"}
+		report.Findings = append(report.Findings, lint.Finding{Rule: rule})
+	}
 	got := terminal.Output(t, func(screen io.Writer) {
-		must.Succeed(t, printFindings(screen, "error[a-b]: c\n  fix: d\nwarning[e]: f\nerrors: 1\n"))
+		must.Equal(t, printLintReport(screen, report, outputText, false) != nil, true, "lint fails")
 	})
-	must.Equal(t, got, "\x1b[31merror[a-b]:\x1b[0m c\n  \x1b[32mfix:\x1b[0m d\n\x1b[33mwarning[e]:\x1b[0m f\nerrors: 1\n")
+	const rest = " c\n  \x1b[32mfix:\x1b[0m d\n\n"
+	must.Contain(t, got, "\x1b[31merror[a-b]:\x1b[0m"+rest+"\x1b[33mwarning[a-b]:\x1b[0m"+rest+"note[a-b]:"+rest,
+		"\nUnconfirmed:  [2J.", "\nerrors: 1, warnings: 1, notes: 1\n")
 }
 
 func TestListPrinter_FitsTerminalAndColorsOnlyVerdicts(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/messaginginbox/operator/internal/inbox/audit"
 	"github.com/messaginginbox/operator/internal/inbox/drill"
+	"github.com/messaginginbox/operator/internal/symfony/lint"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/terminal"
 )
@@ -58,7 +59,7 @@ func TestReports_FitEightyColumns(t *testing.T) {
 		must.Succeed(t, printDrill(screen, drill.Report{Message: long, Checks: []drill.Check{{Expected: long, Happened: long}}}))
 		must.Succeed(t, printAudit(screen, audit.Report{AtRisk: true, WithRecord: 1}, long))
 		must.Succeed(t, printWindows(screen, outputText, inboxes))
-		must.Succeed(t, printFindings(screen, "note: "+long+"\n"))
+		must.Succeed(t, printLintReport(screen, lint.Report{Unconfirmed: []string{long}}, outputText, false))
 	})
 	must.Contain(t, out, "Succeeded\n  spec.retention.applicationPeriod is 365d", "\n  expected: word", "\n  happened: word")
 	must.Contain(t, out, "TRANSPORT AND TERM", "\n  handler time, twice    ")

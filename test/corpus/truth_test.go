@@ -108,7 +108,7 @@ func refusalOrPause(t *testing.T, input project.Input) string {
 		return err.Error()
 	}
 	must.Equal(t, specOf(t, result).Pruning.Suspend, true, "pruning is suspended")
-	return result.Messages()
+	return strings.Join(append(result.Todos(), result.Notes()), "\n")
 }
 
 func specOf(t *testing.T, result *importer.Result) v1alpha1.MessagingInboxSpec {

@@ -14,6 +14,9 @@ import (
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
+// Messages returns the TODOs and the notes.
+func (r *Result) Messages() string { return strings.Join(append(r.Todos(), r.Notes()), "\n") }
+
 func load(t *testing.T, transports string, more ...string) *messenger.Configuration {
 	t.Helper()
 	content := "messenger: {transports: {" + transports + "}}\n" + strings.Join(more, "\n")

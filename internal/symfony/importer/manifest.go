@@ -144,17 +144,20 @@ func (r *Result) secretFor(kind, server, content string) string {
 	return name
 }
 
-// Messages returns the TODOs, the notes and how to provide the URLs, one per line.
-func (r *Result) Messages() string {
-	var out strings.Builder
-	for _, todo := range r.shared.todos {
-		fmt.Fprintf(&out, "TODO: %s\n", todo)
-	}
+// Todos returns the facts that the user has to add to the manifest.
+func (r *Result) Todos() []string {
+	todos := slices.Clone(r.shared.todos)
 	for _, s := range r.transports {
 		for _, todo := range s.todos {
-			fmt.Fprintf(&out, "TODO: transport %q: %s\n", s.name, todo)
+			todos = append(todos, fmt.Sprintf("transport %q: %s", s.name, todo))
 		}
 	}
+	return todos
+}
+
+// Notes returns the notes and how to provide the URLs, one per line.
+func (r *Result) Notes() string {
+	var out strings.Builder
 	for _, note := range r.notes {
 		fmt.Fprintf(&out, "note: %s\n", note)
 	}

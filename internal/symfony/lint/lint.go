@@ -119,18 +119,24 @@ func (r Report) Count(severity Severity) int {
 	return count
 }
 
-// String renders the report. It shows no source lines, which may contain credentials.
-func (r Report) String() string {
+// String renders the report without colors.
+func (r Report) String() string { return r.Text(display.OneLine, display.OneLine, display.OneLine) }
+
+// Text renders the report, and colors the labels of errors, warnings and fixes with the functions. It
+// shows no source lines, which may contain credentials, and no control characters of the input.
+func (r Report) Text(paintError, paintWarning, paintFix func(label string) string) string {
+	paint := map[Severity]func(string) string{Error: paintError, Warning: paintWarning, Note: display.OneLine}
 	var out strings.Builder
 	for _, finding := range r.Findings {
-		fmt.Fprintf(&out, "%s[%s]: %s\n", finding.Severity, finding.ID, finding.Summary)
+		label := fmt.Sprintf("%s[%s]:", finding.Severity, finding.ID)
+		fmt.Fprintf(&out, "%s %s\n", paint[finding.Severity](label), finding.Summary)
 		for _, location := range finding.Locations {
 			fmt.Fprintf(&out, "  %s: %s\n", display.OneLine(location.String()), location.Message)
 		}
-		fmt.Fprintf(&out, "  fix: %s\n\n", finding.Fix)
+		fmt.Fprintf(&out, "  %s %s\n\n", paintFix("fix:"), finding.Fix)
 	}
 	for _, line := range r.Unconfirmed {
-		fmt.Fprintf(&out, "Unconfirmed: %s. To see whether a bundle adds it, add --console.\n", line)
+		fmt.Fprintf(&out, "Unconfirmed: %s. To see whether a bundle adds it, add --console.\n", display.OneLine(line))
 	}
 	fmt.Fprintf(&out, "errors: %d, warnings: %d, notes: %d", r.Count(Error), r.Count(Warning), r.Count(Note))
 	if len(r.Searched) > 0 {
