@@ -369,3 +369,9 @@ func hours(n int) v1alpha1.Duration { return minutes(60 * n) }
 func minutes(n int) v1alpha1.Duration {
 	return v1alpha1.Duration{Duration: metav1.Duration{Duration: time.Duration(n) * time.Minute}}
 }
+
+func TestParse_OffersUnitOnlyInPlaceOfFormatError(t *testing.T) {
+	_, err := Parse("inbox.yaml", manifestWith(`  pruning: {maxDuration: 0}
+  transports: [{name: a, type: amqp, redelivery: {retryStrategy: {multiplier: "0"}}}]`))
+	must.Fail(t, err, "write 0s", "maxDuration must be from 1s to 24h", "must be from 1 to 1000")
+}

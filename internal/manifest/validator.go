@@ -94,8 +94,12 @@ func (v *validator) admit(object *unstructured.Unstructured) field.ErrorList {
 		return append(errs, mismatches...) // CEL rules need objects that match the schema
 	}
 	violated, _ := v.rules.Validate(context.Background(), nil, v.structural, content, nil, celconfig.RuntimeCELCostBudget)
-	for _, violation := range violated {
-		offerUnit(violation)
+	for i, violation := range violated {
+		// The rule for a duration's format follows the field's own rules, such as a range.
+		isLastOfField := i == len(violated)-1 || violated[i+1].Field != violation.Field
+		if isLastOfField && isDuration(v.schemaAt(strings.Split(violation.Field, "."))) {
+			offerUnit(violation)
+		}
 	}
 	return append(errs, violated...)
 }
@@ -105,7 +109,7 @@ func (v *validator) admit(object *unstructured.Unstructured) field.ErrorList {
 func offerUnit(violation *field.Error) {
 	value, _ := violation.BadValue.(string)
 	seconds, err := strconv.ParseUint(value, 10, 32)
-	if err != nil || !strings.Contains(violation.Detail, "a duration such as") {
+	if err != nil {
 		return
 	}
 	violation.Detail = "needs a unit; if the value is in seconds, write " + display.Duration(time.Duration(seconds)*time.Second)
@@ -150,18 +154,24 @@ func (v *validator) unknownFields(content map[string]any) []string {
 // describeUnknown lists the fields that are valid in place of an unknown one, whose path has the form
 // spec.transports[0].dsn.
 func (v *validator) describeUnknown(path string) string {
-	parent := v.structural
 	steps := strings.Split(path, ".")
-	for _, step := range steps[:len(steps)-1] {
-		name, _, _ := strings.Cut(step, "[")
-		child := parent.Properties[name]
-		parent = cmp.Or(child.Items, &child)
-	}
+	parent := v.schemaAt(steps[:len(steps)-1])
 	valid := slices.Sorted(maps.Keys(parent.Properties))
 	if len(valid) == 0 || slices.Contains(valid, steps[len(steps)-1]) { // The dot is part of the field's name.
 		return "unknown field; write a name with dots as nested fields"
 	}
 	return "unknown field; valid fields: " + strings.Join(valid, ", ")
+}
+
+// schemaAt follows the steps of a path, such as "spec" and "transports[0]". An unknown field has an empty schema.
+func (v *validator) schemaAt(steps []string) *schema.Structural {
+	s := v.structural
+	for _, step := range steps {
+		name, _, _ := strings.Cut(step, "[")
+		child := s.Properties[name]
+		s = cmp.Or(child.Items, &child)
+	}
+	return s
 }
 
 func (v *validator) metadata(object *unstructured.Unstructured) field.ErrorList {
