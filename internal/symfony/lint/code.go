@@ -12,16 +12,42 @@ import (
 var batchHandler = &Rule{
 	ID:       "batch-handler",
 	Severity: Warning,
-	Summary:  "The inbox does not record the messages of a batch handler, so a redelivery repeats their work.",
-	Fix:      "Make the handler idempotent. Then set batchHandlers: true on its transport in the manifest, and pass it with -f.",
+	Summary:  "A transaction can lose the work of a batch handler, and the inbox does not record its messages.",
+	Fix: "Route its messages to a transport without an inbox, which inbox_transaction does not list. " +
+		"Then set batchHandlers: true on that transport in the manifest, and pass it with -f.",
 	check: func(s *subject, report reporter) {
-		if s.declares(func(t v1alpha1.Transport) bool { return t.BatchHandlers }) {
-			return
+		if !s.declares(func(t v1alpha1.Transport) bool { return t.BatchHandlers }) {
+			for _, at := range s.Code.BatchHandlers {
+				report(at, "uses %s", messenger.BatchHandlerInterface)
+			}
 		}
-		for _, at := range s.Code.BatchHandlers {
-			report(at, "uses %s", messenger.BatchHandlerInterface)
+		for _, spec := range s.specs {
+			for _, declared := range spec.Transports {
+				if t := s.Transport(string(declared.Name)); declared.BatchHandlers && t != nil {
+					s.checkBatchTransport(t, report)
+				}
+			}
 		}
 	},
+}
+
+// checkBatchTransport reports a transport whose batch handlers run in a transaction. One bus without
+// a transaction is enough to pass, because the configuration does not show which bus the messages use.
+func (s *subject) checkBatchTransport(t *messenger.Transport, report reporter) {
+	if t.HasInbox {
+		report(t.At, "%q has batch handlers and an inbox", t.Name)
+		return
+	}
+	if slices.ContainsFunc(s.Buses, func(bus messenger.Bus) bool { return len(bus.Transactions(t)) == 0 }) {
+		return
+	}
+	bus := s.Buses[0]
+	if name := bus.Transactions(t)[0].Name; name == messenger.InboxTransaction {
+		report(bus.At, "%q has batch handlers, but inbox_transaction lists it", t.Name)
+	} else {
+		report(bus.At, "%q has batch handlers, but %s wraps every transport: "+
+			"flush in each handler, and replace it with inbox_transaction", t.Name, name)
+	}
 }
 
 var dispatchAfterCurrentBus = &Rule{

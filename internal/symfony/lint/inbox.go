@@ -33,14 +33,17 @@ var identityStampsOff = &Rule{
 	},
 }
 
-var transactions = []string{messenger.ORMTransaction, messenger.DBALTransaction}
+var transactions = []string{messenger.InboxTransaction, messenger.ORMTransaction, messenger.DBALTransaction}
+
+const addTransaction = "Add the middleware inbox_transaction to the bus, and list each transport with an inbox in it. " +
+	"See docs/getting-started/prepare.md in the repository."
 
 var transactionMissing = &Rule{
 	ID:       "inbox-without-transaction",
 	Severity: Error,
 	Summary:  "The default bus opens no transaction, so the inbox fails every message.",
-	Fix: "Add the middleware doctrine_transaction or doctrine_dbal_transaction to the bus. " +
-		"If your own middleware opens the transaction, pass --ignore inbox-without-transaction to inbox lint.",
+	Fix: addTransaction +
+		" If your own middleware opens the transaction, pass --ignore inbox-without-transaction to inbox lint.",
 	Causes: []*Rule{fileNotRead},
 	check:  func(s *subject, report reporter) { s.requireTransaction(s.Buses[:1], report) },
 }
@@ -50,7 +53,7 @@ var transactionNotFound = &Rule{
 	ID:       "transaction-not-found",
 	Severity: Warning,
 	Summary:  "The default bus opens no transaction in the files that were read. Without one, the inbox fails every message.",
-	Fix:      "Add the middleware doctrine_transaction or doctrine_dbal_transaction, or pass a dump if an unread file adds it.",
+	Fix:      addTransaction + " If an unread file adds it, pass a dump.",
 	Causes:   []*Rule{transactionMissing},
 	check: func(s *subject, report reporter) {
 		if len(s.Unread) > 0 {
@@ -63,15 +66,24 @@ var otherBusWithoutTransaction = &Rule{
 	ID:       "other-bus-without-transaction",
 	Severity: Warning,
 	Summary:  "Another bus opens no transaction, so its messages fail on a transport with an inbox.",
-	Fix:      "Add a transaction middleware if the bus sends messages to such a transport.",
+	Fix:      addTransaction,
 	Causes:   []*Rule{fileNotRead, transactionMissing},
 	check:    func(s *subject, report reporter) { s.requireTransaction(s.Buses[1:], report) },
 }
 
 func (s *subject) requireTransaction(buses []messenger.Bus, report reporter) {
 	for _, bus := range buses {
-		if s.mayUseInbox(bus) && bus.Index(transactions...) < 0 {
+		if !s.mayUseInbox(bus) {
+			continue
+		}
+		if bus.Index(transactions...) < 0 {
 			report(bus.At, "bus %q has no transaction middleware", bus.Name)
+			continue
+		}
+		for _, t := range s.covered {
+			if len(bus.Transactions(t)) == 0 {
+				report(bus.At, "inbox_transaction of bus %q does not list transport %q", bus.Name, t.Name)
+			}
 		}
 	}
 }
@@ -83,8 +95,9 @@ func (s *subject) mayUseInbox(bus messenger.Bus) bool {
 var inboxMiddlewareMisplaced = &Rule{
 	ID:       "inbox-middleware-misplaced",
 	Severity: Error,
-	Summary:  "A handwritten middleware list omits or misplaces the inbox, which then protects nothing.",
-	Fix:      "Use this order: flow_context, the transaction, send_message, inbox, handle_message.",
+	Summary:  "A middleware list omits the inbox or has the wrong order, so work is repeated or not stored.",
+	Fix: "Put the transaction after doctrine_ping_connection and doctrine_close_connection. " +
+		"Without the default middleware, use this order: flow_context, the transaction, send_message, inbox, handle_message.",
 	check: func(s *subject, report reporter) {
 		for _, bus := range s.Buses {
 			if !s.mayUseInbox(bus) {
@@ -103,18 +116,34 @@ var inboxMiddlewareMisplaced = &Rule{
 			case ids < 0 || ids > bus.Index("send_message", "inbox"):
 				report(bus.At, "bus %q does not run flow_context first, so messages get no id", bus.Name)
 			}
+			checkConnectionStaysOpen(bus, report)
 		}
 	},
+}
+
+// checkConnectionStaysOpen reports middleware that can close the connection inside inbox_transaction,
+// which discards the transaction.
+func checkConnectionStaysOpen(bus messenger.Bus, report reporter) {
+	transaction := bus.Index(messenger.InboxTransaction)
+	if transaction < 0 {
+		return
+	}
+	for _, inner := range bus.Middleware[transaction:] {
+		if inner.Name == "doctrine_ping_connection" || inner.Name == "doctrine_close_connection" {
+			report(bus.At, "bus %q runs inbox_transaction before %s", bus.Name, inner.Name)
+		}
+	}
 }
 
 var inboxOnAnotherConnection = &Rule{
 	ID:       "inbox-on-another-connection",
 	Severity: Error,
 	Summary:  "The inbox is not on the connection of the handlers' transaction, so it fails every message.",
-	Fix:      "Use the same connection for inbox.connection and the transaction middleware.",
+	Fix: "Use the same connection for inbox.connection and the transaction middleware. " +
+		"The service inbox_transaction takes it as the argument '@doctrine.dbal.NAME_connection'.",
 	check: func(s *subject, report reporter) {
-		connections := s.transactionConnections()
 		for _, t := range s.covered {
+			connections := s.transactionConnections(t)
 			if len(connections) > 0 && !slices.Contains(connections, t.Inbox.Connection) {
 				report(t.Get("inbox", "connection").At, "the inbox of %q is on %s, but the transaction is on %s",
 					t.Name, t.Inbox.Connection, strings.Join(connections, ", "))
@@ -130,20 +159,20 @@ var workInTwoDatabases = &Rule{
 	Fix:      "Write only through the inbox's connection, and reach other databases through an outbox.",
 	Causes:   []*Rule{inboxOnAnotherConnection},
 	check: func(s *subject, report reporter) {
-		if connections := s.transactionConnections(); len(s.covered) > 0 && len(connections) > 1 {
-			report(s.Buses[0].At, "bus %q has transactions on %s", s.Buses[0].Name, strings.Join(connections, ", "))
+		for _, t := range s.covered {
+			if connections := s.transactionConnections(t); len(connections) > 1 {
+				report(s.Buses[0].At, "bus %q has transactions on %s", s.Buses[0].Name, strings.Join(connections, ", "))
+			}
 		}
 	},
 }
 
-// transactionConnections returns the connections on which the default bus opens transactions. It
-// returns nil if any is unknown.
-func (s *subject) transactionConnections() []string {
+// transactionConnections returns the connections on which the default bus opens transactions for the
+// messages of t. It returns nil if any is unknown.
+func (s *subject) transactionConnections(t *messenger.Transport) []string {
 	var connections []string
-	for _, middleware := range s.Buses[0].Middleware {
-		if slices.Contains(transactions, middleware.Name) {
-			connections = append(connections, s.Doctrine.TransactionConnection(middleware))
-		}
+	for _, middleware := range s.Buses[0].Transactions(t) {
+		connections = append(connections, s.Doctrine.TransactionConnection(middleware, t.Inbox))
 	}
 	if slices.Contains(connections, "") {
 		return nil
@@ -156,14 +185,23 @@ var connectionUnknown = &Rule{
 	ID:       "connection-unknown",
 	Severity: Note,
 	Summary:  "The connection of the handlers' transaction is unknown, so it was not compared with the inbox's.",
-	Fix:      `Also pass the output of "bin/console debug:config doctrine".`,
+	Fix: `Also pass the output of "bin/console debug:config doctrine", ` +
+		"and the YAML file that defines the service inbox_transaction, if you use it.",
 	check: func(s *subject, report reporter) {
-		if bus := s.Buses[0]; len(s.covered) > 0 && bus.Index(transactions...) >= 0 && s.transactionConnections() == nil {
-			if unread := s.Doctrine.Unread; len(unread) > 0 {
-				report(bus.At, "not read: %s", strings.Join(unread, ", "))
-				return
+		bus := s.Buses[0]
+		for _, t := range s.covered {
+			for _, middleware := range bus.Transactions(t) {
+				switch {
+				case s.Doctrine.TransactionConnection(middleware, t.Inbox) != "":
+					continue
+				case len(s.Doctrine.Unread) > 0:
+					report(bus.At, "not read: %s", strings.Join(s.Doctrine.Unread, ", "))
+				case middleware.Name == messenger.InboxTransaction:
+					report(bus.At, "the input does not show whether the service inbox_transaction uses connection %q", t.Inbox.Connection)
+				default:
+					report(bus.At, "bus %q uses an entity manager that the input does not configure", bus.Name)
+				}
 			}
-			report(bus.At, "bus %q uses an entity manager that the input does not configure", bus.Name)
 		}
 	},
 }

@@ -60,6 +60,9 @@ func TestRun_ReportsEachMistakeOnce(t *testing.T) {
 		"": {
 			"", middleware("doctrine_dbal_transaction"), middleware("{id: messenger.middleware.doctrine_transaction}"),
 			onlyMiddleware("flow_context, doctrine_transaction, send_message, inbox, handle_message"),
+			middleware("doctrine_ping_connection, doctrine_close_connection, {inbox_transaction: [mail, orders]}"),
+			middleware("{inbox_transaction: [mail]}, doctrine_transaction"),
+			onlyMiddleware("flow_context, {inbox_transaction: [orders]}, send_message, inbox, handle_message"),
 			orders("serializer: app.gzip, claim_check: {cache_pool: claims}"), // not scanned
 			transports("failed: {serializer: messenger.transport.interop_serializer, claim_check: false}"),
 			"messenger: {serializer: {default_serializer: a}, transports: {failed: {serializer: messenger.transport.symfony_serializer}}}",
@@ -80,14 +83,23 @@ func TestRun_ReportsEachMistakeOnce(t *testing.T) {
 		},
 		"inbox-absent":                  {orders("inbox: false")},
 		"inbox-without-identity-stamps": {"messenger: {identity_stamps: false}"},
-		"inbox-without-transaction":     {middleware("validation"), "messenger: {default_bus: b, buses: {a: ~, b: ~}}"},
-		"other-bus-without-transaction": {"messenger: {default_bus: main, buses: {a: ~, b: ~}}"},
+		"inbox-without-transaction": {
+			middleware("validation"), "messenger: {default_bus: b, buses: {a: ~, b: ~}}",
+			middleware("inbox_transaction"), middleware("inbox_transaction: [failed]"),
+		},
+		"other-bus-without-transaction": {
+			"messenger: {default_bus: main, buses: {a: ~, b: ~}}",
+			"messenger: {default_bus: main, buses: {a: {middleware: [inbox_transaction: [failed]]}}}",
+		},
 		"inbox-middleware-misplaced": {
 			onlyMiddleware("flow_context, doctrine_transaction, send_message, handle_message, inbox"),
 			onlyMiddleware("flow_context, inbox, doctrine_transaction, handle_message"),
 			onlyMiddleware("flow_context, doctrine_transaction, handle_message"),
 			onlyMiddleware("doctrine_transaction, inbox, handle_message"),
 			middleware("doctrine_transaction, handle_message"),
+			middleware("{inbox_transaction: [orders]}, doctrine_ping_connection"),
+			middleware("doctrine_ping_connection, {inbox_transaction: [orders]}, doctrine_close_connection"),
+			onlyMiddleware("flow_context, inbox, {inbox_transaction: [orders]}, handle_message"),
 		},
 		"inbox-on-another-connection": {
 			orders("inbox: {connection: ledger}"), middleware("doctrine_transaction: [books]"),
@@ -264,12 +276,48 @@ func TestRun_AcceptsConsumerNameWithDefaultInDotenv(t *testing.T) {
 	must.Equal(t, ids(must.Get(Run(config, nil, nil)).Or(t)), "")
 }
 
-// The setup recommends this for a handler that cannot run in a transaction.
-func TestRun_NeedsOneIgnoreForBusAndTransportWithoutInbox(t *testing.T) {
-	config := load(t, orders(year), "messenger: {default_bus: main, buses: {plain: ~}}", transports("reports: 'amqp://h'"))
-	for _, resources := range [][]*v1alpha1.MessagingInbox{nil, {imported(t, config, "shop")}} {
-		must.Equal(t, ids(must.Get(Run(config, resources, nil)).Or(t)), "other-bus-without-transaction")
-		must.Equal(t, ids(must.Get(Run(config, resources, []string{"other-bus-without-transaction"})).Or(t)), "")
+func TestRun_NamesTransportThatInboxTransactionLacks(t *testing.T) {
+	config := load(t, orders(year), transports("mail: {dsn: 'amqp://h', "+year+"}"), middleware("inbox_transaction: [orders]"))
+	report := must.Get(Run(config, nil, nil)).Or(t)
+	must.Equal(t, ids(report), "inbox-without-transaction")
+	must.Equal(t, len(report.Findings[0].Locations), 1)
+	must.Contain(t, report.String(), `inbox_transaction of bus "main" does not list transport "mail"`)
+}
+
+func TestRun_ComparesConnectionOfInboxTransaction(t *testing.T) {
+	service := func(arguments string) string { return "services: {inbox_transaction: {arguments: " + arguments + "}}" }
+	for _, test := range []struct{ inbox, service, want string }{
+		{"default", service("['@doctrine.dbal.default_connection']"), ""},
+		{"default", service("['@doctrine.dbal.ledger_connection']"), "inbox-on-another-connection"},
+		{"default", service("['@database_connection']"), ""},
+		{"default", "", ""},
+		{"ledger", service("['@doctrine.dbal.ledger_connection']"), ""},
+		{"ledger", service("['@doctrine.dbal.default_connection']"), "inbox-on-another-connection"},
+		{"ledger", service("['@app.connection']"), "connection-unknown"},
+		{"ledger", "", "connection-unknown"},
+	} {
+		inbox := orders("inbox: {connection: " + test.inbox + "}")
+		config := load(t, orders(year), inbox, middleware("inbox_transaction: [orders]"), test.service)
+		must.Equal(t, ids(must.Get(Run(config, nil, nil)).Or(t)), test.want, test.inbox, test.service)
+	}
+}
+
+func TestRun_AcceptsBatchHandlersOnlyOutsideTransaction(t *testing.T) {
+	for _, test := range []struct{ declaredOn, buses, want string }{
+		{"bulk", middleware("inbox_transaction: [orders]"), "errors: 0, warnings: 0, notes: 0"},
+		{"bulk", "messenger: {buses: {events: {middleware: [inbox_transaction: [orders]]}}}", "errors: 0, warnings: 0, notes: 0"},
+		{"", middleware("inbox_transaction: [orders]"), "src/Indexer.php: uses BatchHandlerInterface"},
+		{"orders", middleware("inbox_transaction: [orders]"), `"orders" has batch handlers and an inbox`},
+		{"bulk", middleware("inbox_transaction: [orders, bulk]"), `"bulk" has batch handlers, but inbox_transaction lists it`},
+		{"bulk", middleware("doctrine_transaction"), "doctrine_transaction wraps every transport"},
+	} {
+		config := load(t, transports("bulk: 'amqp://h'"), test.buses)
+		config.Code.BatchHandlers = []messenger.Position{{File: "src/Indexer.php"}}
+		resource := imported(t, config, "shop")
+		for i, transport := range resource.Spec.Transports {
+			resource.Spec.Transports[i].BatchHandlers = string(transport.Name) == test.declaredOn
+		}
+		must.Contain(t, must.Get(Run(config, []*v1alpha1.MessagingInbox{resource}, nil)).Or(t).String(), test.want)
 	}
 }
 

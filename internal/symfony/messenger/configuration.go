@@ -119,8 +119,11 @@ type Bus struct {
 	Middleware []Middleware
 }
 
-// Middleware is a middleware's short name and first argument.
-type Middleware struct{ Name, Argument string }
+// Middleware is a middleware's short name and its arguments. An argument that is not a scalar is empty.
+type Middleware struct {
+	Name      string
+	Arguments []string
+}
 
 // Index returns the position of the first middleware with one of the names, or -1.
 func (b Bus) Index(names ...string) int {
@@ -151,7 +154,7 @@ func (c *Configuration) readBuses() error {
 	return nil
 }
 
-// readMiddleware reads one item or a list. An item is NAME, {NAME: ARGUMENTS} or {id, arguments}.
+// readMiddleware reads one item or a list.
 func (c *Configuration) readMiddleware(value Value) ([]Middleware, error) {
 	items := value.Children()
 	isSingleMap := value.kind == mapKind && len(items) > 0
@@ -160,23 +163,39 @@ func (c *Configuration) readMiddleware(value Value) ([]Middleware, error) {
 	}
 	var list []Middleware
 	for _, item := range items {
-		name := item.text
-		var arguments Value
-		if item.has("id") {
-			name = item.Get("id").text
-			arguments = item.Get("arguments")
-		} else if len(item.children) == 1 {
-			name = item.children[0].name
-			arguments = item.children[0]
-		}
-		if name == "" || !isName(name) {
-			return nil, c.unsupported(item.withText(name), "is not a middleware")
-		}
-		middleware := Middleware{Name: strings.TrimPrefix(name, "messenger.middleware.")}
-		if len(arguments.children) > 0 {
-			middleware.Argument = arguments.children[0].text
+		middleware, err := c.readMiddlewareItem(item)
+		if err != nil {
+			return nil, err
 		}
 		list = append(list, middleware)
 	}
 	return list, nil
+}
+
+// readMiddlewareItem reads NAME, {NAME: ARGUMENTS} or {id, arguments}.
+func (c *Configuration) readMiddlewareItem(item Value) (Middleware, error) {
+	name := item.text
+	var arguments Value
+	if item.has("id") {
+		name = item.Get("id").text
+		arguments = item.Get("arguments")
+	} else if len(item.children) == 1 {
+		arguments = item.Children()[0]
+		name = arguments.name
+	}
+	if name == "" || !isName(name) {
+		return Middleware{}, c.unsupported(item.withText(name), "is not a middleware")
+	}
+	middleware := Middleware{Name: strings.TrimPrefix(name, "messenger.middleware.")}
+	listsTransports := middleware.Name == InboxTransaction
+	if listsTransports && arguments.kind == textKind {
+		return Middleware{}, c.unsupported(arguments, "is not a list")
+	}
+	for _, argument := range arguments.Children() {
+		if listsTransports && argument.Text() == "" {
+			return Middleware{}, c.unsupported(argument, "is not a name")
+		}
+		middleware.Arguments = append(middleware.Arguments, argument.text)
+	}
+	return middleware, nil
 }

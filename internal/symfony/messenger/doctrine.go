@@ -20,6 +20,8 @@ type Doctrine struct {
 	// defaultURL is the value of DATABASE_URL. It is assumed to be the URL of the default connection
 	// if the input does not configure that connection.
 	defaultURL Value
+	// inboxTransaction is the definition of the service InboxTransaction. A dump has no services.
+	inboxTransaction Value
 }
 
 // registry holds DBAL connections or entity managers.
@@ -85,32 +87,6 @@ func (d *Doctrine) merge(block Value) {
 	d.Declared = true
 	d.connections.merge(block.Get("dbal"), "default_connection", "connections")
 	d.managers.merge(block.Get("orm"), "default_entity_manager", "entity_managers")
-}
-
-// The middleware that opens a transaction. Its argument is an entity manager or a connection.
-const (
-	ORMTransaction  = "doctrine_transaction"
-	DBALTransaction = "doctrine_dbal_transaction"
-)
-
-// TransactionConnection returns the connection of a transaction middleware, or "" if it is unknown.
-func (d *Doctrine) TransactionConnection(m Middleware) string {
-	if len(d.Unread) > 0 {
-		return ""
-	}
-	name := m.Argument
-	if m.Name == ORMTransaction {
-		manager := cmp.Or(m.Argument, d.managers.defaultEntry())
-		connection, found := d.managers.get(manager, "connection")
-		if !found && manager != d.managers.defaultEntry() {
-			return ""
-		}
-		name = connection.text
-	}
-	if name = cmp.Or(name, d.connections.defaultEntry()); isName(name) {
-		return name
-	}
-	return ""
 }
 
 func (d *Doctrine) url(connection string) Value {

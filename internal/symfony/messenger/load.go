@@ -40,12 +40,12 @@ type Options struct {
 
 var (
 	messengerSection = regexp.MustCompile(`\bmessenger['"]?\s*:`)
-	otherSection     = regexp.MustCompile(`\b(?:imports|parameters|doctrine|doctrine_migrations)['"]?\s*:`)
+	otherSection     = regexp.MustCompile(`\b(?:imports|parameters|doctrine|doctrine_migrations|` + InboxTransaction + `)['"]?\s*:`)
 	doctrineFile     = regexp.MustCompile(`(?:^|[/\\])doctrine\.\w+$`)
 )
 
-// Load merges the sources in order. If one is a dump, the other files contribute only parameters
-// and Doctrine settings.
+// Load merges the sources in order. If one is a dump, the other files contribute only parameters,
+// Doctrine settings and the service InboxTransaction.
 func Load(sources []Source, options Options) (*Configuration, error) {
 	config := &Configuration{Environment: cmp.Or(options.Environment, "prod"), Unread: slices.Clone(options.Unread)}
 	config.Doctrine.Migrations = options.Migrations
@@ -184,6 +184,9 @@ func (l *loader) collectSections(root Value) {
 	}
 	if root.has("doctrine_migrations") {
 		l.config.Doctrine.Migrations = new(true)
+	}
+	if service := root.Get("services", InboxTransaction); service.IsSet() {
+		l.config.Doctrine.inboxTransaction = service
 	}
 	if root.has("messenger") {
 		l.messenger = append(l.messenger, root.Get("messenger"))
