@@ -236,7 +236,7 @@ const notTableName = "is not a plain table name. Write the manifest manually."
 func (r *Result) importTable() {
 	first := slices.IndexFunc(r.config.Transports, r.covers)
 	if first < 0 {
-		r.note("No transport has inbox: true, so the manifest protects nothing yet. Import again once the inbox is on.")
+		r.note("No transport has an inbox, so the manifest protects nothing yet. Import again once the inbox is on.")
 		return
 	}
 	name := tableName.FindStringSubmatch(r.inbox.Table)

@@ -11,11 +11,11 @@ var inboxAbsent = &Rule{
 	ID:       "inbox-absent",
 	Severity: Warning,
 	Summary:  "No transport has an inbox, so a redelivery repeats the work.",
-	Fix:      "Set inbox: true (Symfony 8.2 or newer) on each transport whose work must not be repeated.",
+	Fix:      `Set "inbox: {retention: 31536000}" (a year; Symfony 8.2 or newer) on each transport whose work must not be repeated.`,
 	Causes:   []*Rule{fileNotRead},
 	check: func(s *subject, report reporter) {
 		if len(s.covered) == 0 && slices.ContainsFunc(s.Transports, func(t *messenger.Transport) bool { return t.Type.HasBroker() }) {
-			report(s.Get("transports").At, "no transport has inbox: true")
+			report(s.Get("transports").At, "no transport has an inbox")
 		}
 	},
 }

@@ -377,6 +377,30 @@ func TestRun_RecommendsRetentionThatOperatorAccepts(t *testing.T) {
 	}
 }
 
+func TestRun_FailsForPeriodThatRunsRefuse(t *testing.T) {
+	config := load(t, orders(year))
+	resource := imported(t, config, "shop")
+	spec := &resource.Spec
+	required, _ := policy.Requirement(spec).WithMargin(spec.Retention.GetMarginPercent())
+	for period, want := range map[time.Duration]string{
+		30 * time.Minute:       "inbox-retention-too-short",
+		required - time.Second: "inbox-retention-too-short",
+		required:               "",
+	} {
+		must.Succeed(t, json.Unmarshal([]byte(`{"period": "`+period.String()+`"}`), &spec.Retention))
+		must.Equal(t, ids(must.Get(Run(config, []*v1alpha1.MessagingInbox{resource}, nil)).Or(t)), want, period)
+		accepted := policy.RetentionSafe(spec, policy.Requirement(spec)).Reason == v1alpha1.ReasonSucceeded
+		must.Equal(t, accepted, want == "", period)
+	}
+}
+
+func TestRun_OnlyWarnsOfPeriodIfWindowIsUnbounded(t *testing.T) {
+	config := load(t, orders(year), transports("failed: 'amqp://h'"))
+	resource := imported(t, config, "shop")
+	must.Succeed(t, json.Unmarshal([]byte(`{"period": "30m"}`), &resource.Spec.Retention))
+	must.Equal(t, ids(must.Get(Run(config, []*v1alpha1.MessagingInbox{resource}, nil)).Or(t)), "window-unbounded")
+}
+
 func TestRun_RecommendsNoRetentionForUnboundedWindow(t *testing.T) {
 	report := must.Get(Run(load(t, transports("failed: 'amqp://h', orders: {inbox: {retention: 60}}")), nil, nil)).Or(t)
 	must.Equal(t, ids(report), windowUnbounded.ID+" "+retentionTooShort.ID)

@@ -31,8 +31,8 @@ var windowUnbounded = &Rule{
 var retentionTooShort = &Rule{
 	ID:       "inbox-retention-too-short",
 	Severity: Error,
-	Summary:  "Symfony deletes records while their messages can still be redelivered.",
-	Fix:      "Raise inbox.retention. inbox window shows what the required time consists of.",
+	Summary:  "Records expire while their messages can still be redelivered.",
+	Fix:      "Raise inbox.retention or spec.retention.period, as described. inbox window shows what the required time consists of.",
 	Causes:   []*Rule{failureTransportCycle},
 	check: func(s *subject, report reporter) {
 		for _, spec := range s.specs {
@@ -42,8 +42,21 @@ var retentionTooShort = &Rule{
 					checkRetention(t, spec.MessagingInboxSpec, requirement, report)
 				}
 			}
+			s.checkPeriod(spec, requirement, report)
 		}
 	},
+}
+
+// checkPeriod reports a manifest's period that is below a bounded requirement, which every run refuses.
+func (s *subject) checkPeriod(spec inboxSpec, requirement redelivery.Requirement, report reporter) {
+	if spec.imported || spec.Retention.Period == nil {
+		return
+	}
+	period := policy.Period(spec.MessagingInboxSpec)
+	if needed, bounded := requirement.Recommended(spec.Retention.GetMarginPercent(), period); bounded && needed > period {
+		report(s.at(requirement.Deciding), "spec.retention.period is %s in the manifest, but %q needs %s or more",
+			display.Duration(period), requirement.Deciding, display.Duration(needed))
+	}
 }
 
 // checkRetention reports an inbox.retention of t that is too short. requirement covers all transports
