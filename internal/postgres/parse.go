@@ -29,6 +29,8 @@ var (
 	optionName = regexp.MustCompile(`^[A-Za-z_-]{1,40}$`)
 	// otherDatabase matches the schemes of Doctrine's other drivers.
 	otherDatabase = regexp.MustCompile(`mysql|mariadb|sqlite|sqlsrv|mssql|oci|db2`)
+	// assignment matches the start of a line that was pasted from a .env file or a shell script.
+	assignment = regexp.MustCompile(`^(?:export )?[A-Z][A-Z0-9_]{0,63}=`)
 )
 
 // Parse returns the Config of a URL without further Options.
@@ -52,6 +54,8 @@ func ParseURL(raw string) (Settings, error) {
 	switch {
 	case !isURL:
 		return nil, invalid("the value is not a URL: expected " + example)
+	case assignment.MatchString(raw):
+		return nil, invalid(`the value starts with "` + assignment.FindString(raw) + `": remove that prefix`)
 	case strings.ContainsAny(scheme, `"'`): // kubectl's --from-env-file keeps the quotes of a .env file
 		return nil, invalid("the URL is enclosed in quotes: remove them")
 	case !slices.Contains([]string{"postgresql", "postgres", "pgsql", "pdo-pgsql", "pdo_pgsql"}, scheme):
