@@ -113,6 +113,7 @@ func (v *view) runMessage(run *v1alpha1.PruningRun) {
 func (v *view) readiness(inbox *v1alpha1.MessagingInbox, concerns []metav1.Condition) string {
 	ready := meta.FindStatusCondition(inbox.Status.Conditions, v1alpha1.ConditionReady)
 	due, missed := missedReconcile(inbox, v.Now)
+	stuck := stuckOutbox(inbox.Status.Renewal)
 	switch {
 	case ready == nil:
 		return v.Caution("Not reconciled. Check that an operator watches this namespace.")
@@ -128,6 +129,9 @@ func (v *view) readiness(inbox *v1alpha1.MessagingInbox, concerns []metav1.Condi
 		return v.Caution("Ready, suspended")
 	case len(concerns) > 0 && concerns[0].Status == metav1.ConditionFalse:
 		return v.Caution("Ready, with a warning (" + concerns[0].Reason + ")")
+	case stuck != nil:
+		return v.Caution(fmt.Sprintf("Ready, but outbox %q was %s overdue at the last scan. Check that its relay is running.",
+			stuck.Transport, duration.HumanDuration(stuck.Overdue.Duration)))
 	case inbox.Spec.Pruning.Suspend:
 		return v.Caution("Ready, pruning suspended")
 	case policy.NothingRecorded(&inbox.Status):
@@ -135,6 +139,20 @@ func (v *view) readiness(inbox *v1alpha1.MessagingInbox, concerns []metav1.Condi
 	default:
 		return v.Good("Ready")
 	}
+}
+
+// outboxStuckAfter is the threshold of the alert InboxOutboxStuck.
+const outboxStuckAfter = 30 * time.Minute
+
+// stuckOutbox returns the most overdue outbox if it is stuck, or nil. renewal may be nil.
+func stuckOutbox(renewal *v1alpha1.RenewalStatus) *v1alpha1.ScannedOutbox {
+	if renewal == nil || len(renewal.Outboxes) == 0 {
+		return nil
+	}
+	if mostOverdue := &renewal.Outboxes[0]; mostOverdue.Overdue.Duration >= outboxStuckAfter {
+		return mostOverdue
+	}
+	return nil
 }
 
 // Ages formats the required retention, the application period and the age at which runs prune.
@@ -177,6 +195,13 @@ func (v *view) renewal(status *v1alpha1.MessagingInboxStatus) {
 			v.row("Queue:", strings.TrimSpace(q.Source+" "+q.Queue)+", "+display.Grouped(q.Messages)+" waiting"+
 				v.clause("oldest", q.OldestMessage))
 		}
+	}
+	for _, outbox := range r.Outboxes {
+		backlog := display.Grouped(outbox.Waiting) + " due at the last scan"
+		if outbox.Waiting > 0 {
+			backlog += ", oldest " + duration.HumanDuration(outbox.Overdue.Duration) + " overdue"
+		}
+		v.row("Outbox:", outbox.Transport+", "+backlog)
 	}
 }
 

@@ -110,6 +110,23 @@ func TestShowAndList_ReportReadiness(t *testing.T) {
 	}
 }
 
+func TestShowAndList_ReportOverdueOutbox(t *testing.T) {
+	inbox := read(t)
+	meta.RemoveStatusCondition(&inbox.Status.Conditions, v1alpha1.ConditionPruningHealthy)
+	inbox.Status.Renewal.Outboxes = []v1alpha1.ScannedOutbox{
+		{Transport: "events", Waiting: 1200, Overdue: *v1alpha1.NewCompactDuration(29 * time.Minute)},
+		{Transport: "mail"},
+	}
+	must.Contain(t, Show(inbox, Options{Now: now}), "  Ready\n",
+		"Outbox:     events, 1,200 due at the last scan, oldest 29m overdue\n",
+		"Outbox:     mail, 0 due at the last scan\n")
+
+	inbox.Status.Renewal.Outboxes[0].Overdue.Duration = 30 * time.Minute
+	const stuck = `Ready, but outbox "events" was 30m overdue at the last scan. Check that its relay is running.`
+	must.Contain(t, Show(inbox, Options{Now: now}), stuck)
+	must.Contain(t, List([]v1alpha1.MessagingInbox{*inbox}, Options{Now: now}), stuck)
+}
+
 func TestList_ShowsEachResource(t *testing.T) {
 	ready, unreconciled := read(t), read(t)
 	unreconciled.Name = "new"
