@@ -22,15 +22,6 @@ import (
 // The namespace has no MessagingInbox, so the operator takes no part.
 func TestCronJob_RunsAsDocumented(t *testing.T) {
 	t.Parallel()
-	guide := string(must.Get(os.ReadFile(filepath.Join(env.Root(), "docs", "guides", "cron.md"))).Or(t))
-	preparation := string(must.Get(os.ReadFile(filepath.Join(env.Root(), "docs", "getting-started", "prepare.md"))).Or(t))
-	block := func(page, start string) string {
-		found := regexp.MustCompile("(?s)```\\w+\n(" + start + ".*?)```").FindStringSubmatch(page)
-		if found == nil {
-			t.Fatalf("the page has no code block that starts with %q", start)
-		}
-		return found[1]
-	}
 	app := newTeam(t)
 	app.createExpiredRecords(t, 10)
 	app.execute(t, "UPDATE messenger_inbox SET consumer = 'async'")
@@ -41,12 +32,12 @@ func TestCronJob_RunsAsDocumented(t *testing.T) {
 	must.Succeed(t, env.PutSecret(t.Context(), app.namespace, "database", "DATABASE_URL", app.serviceURL))
 
 	file := filepath.Join(t.TempDir(), "inbox.yaml")
-	must.Succeed(t, os.WriteFile(file, []byte(block(preparation, "apiVersion: messaginginbox")), 0o600))
-	create := strings.Fields(strings.Replace(block(guide, "kubectl create"), "inbox.yaml", file, 1))
+	must.Succeed(t, os.WriteFile(file, []byte(codeBlock(t, prepareGuide, "apiVersion: messaginginbox")), 0o600))
+	create := strings.Fields(strings.Replace(codeBlock(t, cronGuide, "kubectl create"), "inbox.yaml", file, 1))
 	kubectl(t, append([]string{"-n", app.namespace}, create[1:]...)...)
 	image := kubectl(t, "-n", environment.Namespace, "get", "deployment/messaging-inbox-manager",
 		"-o", "jsonpath={.spec.template.spec.containers[0].image}")
-	cronJob := regexp.MustCompile(`image: \S+`).ReplaceAllLiteralString(block(guide, "apiVersion: batch/v1"), "image: "+image)
+	cronJob := regexp.MustCompile(`image: \S+`).ReplaceAllLiteralString(codeBlock(t, cronGuide, "apiVersion: batch/v1"), "image: "+image)
 	must.Succeed(t, env.Apply(t.Context(), app.namespace, cronJob))
 	// Start a Job now instead of waiting for the schedule.
 	kubectl(t, "-n", app.namespace, "patch", "cronjob/inbox", "-p", `{"spec": {"suspend": true}}`)
