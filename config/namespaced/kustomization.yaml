@@ -3,7 +3,7 @@
 # docs/getting-started/install.md. Set `namespace` below to the team's namespace.
 #
 # Metrics are disabled, because authenticating scrapes needs cluster-wide privileges. To enable
-# them, add ../components/plain-metrics, or bind system:auth-delegator to the manager's
+# them, add the component ./monitoring, or bind system:auth-delegator to the manager's
 # ServiceAccount and remove the --metrics-bind-address patch.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization

@@ -3,7 +3,9 @@
 package alerts
 
 import (
+	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -84,4 +86,23 @@ func TestPrometheusRule_HasNoUnknownFields(t *testing.T) {
 			t.Errorf("group %s has %d rules, want %d", group.Name, len(group.Rules), len(groups[i].Rules))
 		}
 	}
+}
+
+func TestAlerts_ReportOutageOfEachNamespace(t *testing.T) {
+	directory := t.TempDir()
+	if err := os.CopyFS(directory, os.DirFS("testdata")); err != nil {
+		t.Fatal(err)
+	}
+	for _, team := range []string{"shop", "blog"} {
+		var resource monitoring.PrometheusRule
+		buildObject(t, "test/alerts/testdata/"+team, "PrometheusRule", &resource)
+		rules, err := yaml.Marshal(resource.Spec)
+		if err == nil {
+			err = os.WriteFile(filepath.Join(directory, team+".yaml"), rules, 0o600)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	promtool(t, directory, "", "test", "rules", "two_teams_test.yaml")
 }

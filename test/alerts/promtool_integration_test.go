@@ -184,8 +184,8 @@ func TestAlerts_UseKnownMetrics(t *testing.T) {
 	}
 }
 
-// managerMetrics lists the labels of metrics that come from controller-runtime.
-var managerMetrics = map[string][]string{"leader_election_master_status": {"__name__", "name"}}
+// managerMetrics lists the labels of metrics that come from controller-runtime. Prometheus adds namespace.
+var managerMetrics = map[string][]string{"leader_election_master_status": {"__name__", "name", "namespace"}}
 
 // requireKnownMetrics fails if a query selects a metric or label that the operator does not expose.
 func requireKnownMetrics(t *testing.T, where, query string) {

@@ -315,11 +315,25 @@ func TestSchema_ListsEveryJobSetting(t *testing.T) {
 func TestAlerts_SelectOwnLeaderWhenNamespaced(t *testing.T) {
 	const leaderMetric = `leader_election_master_status{name=~"manager.messaginginbox.dev.*"`
 	for values, want := range map[string]string{
-		"namespaced: true":  leaderMetric + `,namespace="team"}`,
-		"namespaced: false": leaderMetric + "}",
+		"namespaced: true":  leaderMetric + `,namespace=~"team"}`,
+		"namespaced: false": leaderMetric + `,namespace=~".*"}`,
 	} {
 		found := objects(t, must.Get(helmTemplate(t, "team", "{metrics: {secure: false, alerts: {enabled: true}}, "+values+"}")).Or(t))
 		must.Equal(t, strings.Count(found["PrometheusRule messaging-inbox-alerts"], want), 4, values)
+	}
+}
+
+func TestMonitoring_MatchesKustomizeWhenNamespaced(t *testing.T) {
+	const values = "{namespaced: true, crd: {install: false}, " +
+		"metrics: {secure: false, alerts: {enabled: true}, serviceMonitor: {enabled: true}}}"
+	dir := must.Get(filepath.EvalSymlinks(t.TempDir())).Or(t)
+	writeKustomization(t, dir, `namespace: team
+resources: [CONFIG/namespaced]
+components: [CONFIG/namespaced/monitoring]
+transformers: [CONFIG/namespaced/own-leader]`)
+	chart := helmMetadata.ReplaceAllString(must.Get(helmTemplate(t, "team", values)).Or(t), "")
+	if diff := gocmp.Diff(objects(t, kustomizeBuild(t, dir)), objects(t, chart)); diff != "" {
+		t.Errorf("objects differ (-kustomize +chart):\n%s", diff)
 	}
 }
 

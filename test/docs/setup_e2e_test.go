@@ -102,15 +102,6 @@ func renameResource(t *testing.T, terminal *shell, url string) {
 func addPrometheus(t *testing.T, env *environment.Environment) {
 	t.Helper()
 	ctx := t.Context()
-	const definition = `apiVersion: apiextensions.k8s.io/v1
-kind: CustomResourceDefinition
-metadata: {name: %[2]s.monitoring.coreos.com}
-spec:
-  group: monitoring.coreos.com
-  scope: Namespaced
-  names: {kind: %[1]s, plural: %[2]s}
-  versions:
-  - {name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}`
 	const installation = `{apiVersion: v1, kind: ServiceAccount, metadata: {name: prometheus}}
 ---
 apiVersion: monitoring.coreos.com/v1
@@ -121,12 +112,7 @@ spec:
   serviceMonitorSelector: {matchLabels: {release: metrics}}
   ruleSelector: {matchLabels: {release: metrics}}`
 	must.Succeed(t, env.CreateNamespace(ctx, "monitoring"))
-	for kind, plural := range map[string]string{
-		"Prometheus": "prometheuses", "PrometheusRule": "prometheusrules", "ServiceMonitor": "servicemonitors",
-	} {
-		must.Succeed(t, env.Apply(ctx, "monitoring", fmt.Sprintf(definition, kind, plural)))
-		must.Get(env.Kubectl(ctx, "wait", "--for=condition=Established", "crd/"+plural+".monitoring.coreos.com")).Or(t)
-	}
+	must.Succeed(t, env.DefineMonitoringKinds(ctx))
 	must.Succeed(t, env.Apply(ctx, "monitoring", installation))
 }
 

@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/messaginginbox/operator/test/support/environment"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -38,12 +39,11 @@ func helm(t *testing.T, arguments ...string) {
 	}
 }
 
-// grantAsDocumented runs the administrator's commands of the installation page for the user alice.
-func grantAsDocumented(t *testing.T, app team) {
+// grantAsDocumented runs the administrator's commands of a page for the user alice.
+func grantAsDocumented(t *testing.T, app team, page string) {
 	t.Helper()
-	page := string(must.Get(os.ReadFile(filepath.Join(env.Root(), "docs", "getting-started", "install.md"))).Or(t))
-	page = strings.ReplaceAll(page, "\\\n", "")
-	commands := regexp.MustCompile(`(?m)^kubectl -n shop (create role.*)`).FindAllStringSubmatch(page, -1)
+	script := strings.ReplaceAll(codeBlock(t, page, "kubectl -n shop create role"), "\\\n", "")
+	commands := regexp.MustCompile(`(?m)^kubectl -n shop (create role.*)`).FindAllStringSubmatch(script, -1)
 	must.Equal(t, len(commands), 2, "documented commands")
 	for _, command := range commands {
 		kubectl(t, append(strings.Fields(command[1]), "-n", app.namespace)...)
@@ -70,18 +70,17 @@ func TestInstall_Namespaced(t *testing.T) {
 	})
 	kubectl(t, "-n", environment.Namespace, "wait", "--for=delete", "pod", "--all", "--timeout=2m")
 
-	name, tag := imageOfManager(t)
 	overlay := filepath.Join(env.Root(), "dist", app.namespace)
 	must.Succeed(t, os.MkdirAll(overlay, 0o755)) // #nosec G301 -- inside the repository
 	must.Cleanup(t, func() error { return os.RemoveAll(overlay) })
-	must.Succeed(t, os.WriteFile(filepath.Join(overlay, "kustomization.yaml"), fmt.Appendf(nil,
-		"resources: [../../config/namespaced]\nnamespace: %s\nimages:\n- {name: messaging-inbox-operator, newName: %s, newTag: %s}\n",
-		app.namespace, name, tag), 0o600))
+	file := filepath.Join(overlay, "kustomization.yaml")
+	kustomization := app.adapt(t, codeBlock(t, installGuide, "resources:"))
+	must.Succeed(t, os.WriteFile(file, []byte(kustomization), 0o600))
 	kubectl(t, "-n", app.namespace, "create", "rolebinding", "admin", "--clusterrole=admin", "--user=alice")
 	awaitPermission(t, app, "create", "roles")
 	apply := []string{"--as=alice", "apply", "--server-side", "-k", overlay}
 	must.Get(env.Kubectl(t.Context(), append(apply, "--dry-run=server")...)).Fails(t, "not currently held", "messaginginboxes/status")
-	grantAsDocumented(t, app)
+	grantAsDocumented(t, app, installGuide)
 	awaitPermission(t, app, "patch", "messaginginboxes", "--subresource=status")
 	// The chart has the same manager, so it is enough that the user may create its objects.
 	helm(t, "--kube-as-user=alice", "-n", app.namespace, "install", "inbox", chartDir(),
@@ -91,7 +90,44 @@ func TestInstall_Namespaced(t *testing.T) {
 	kubectl(t, apply...)
 	kubectl(t, "-n", app.namespace, "rollout", "status", manager, "--timeout=3m")
 	must.Equal(t, app.applyAndPrune(t, safe).Result, "Done", "the result of a run")
+
+	must.Succeed(t, env.DefineMonitoringKinds(t.Context()))
+	kustomization += codeBlock(t, monitoringGuide, "components:")
+	must.Succeed(t, os.WriteFile(file, []byte(kustomization), 0o600))
+	must.Get(env.Kubectl(t.Context(), append(apply, "--dry-run=server")...)).Fails(t, "forbidden", "servicemonitors")
+	grantAsDocumented(t, app, monitoringGuide)
+	awaitPermission(t, app, "create", "servicemonitors")
+	kubectl(t, apply...)
+	app.requireMonitoring(t)
+
+	kubectl(t, "--as=alice", "-n", app.namespace, "delete", "inbox", "orders")
 	kubectl(t, "--as=alice", "delete", "-k", overlay)
+	helm(t, "--kube-as-user=alice", "-n", app.namespace, "install", "inbox", chartDir(),
+		"--set", "namespaced=true,crd.install=false,replicas=0",
+		"--set", "metrics.secure=false,metrics.serviceMonitor.enabled=true,metrics.alerts.enabled=true")
+	helm(t, "--kube-as-user=alice", "-n", app.namespace, "uninstall", "inbox")
+	kubectl(t, "-n", app.namespace, "delete", "role,rolebinding", "messaging-inbox-installer", "messaging-inbox-monitoring")
+	left := kubectl(t, "-n", app.namespace, "get", "servicemonitors,prometheusrules,deployments,roles", "-o", "name")
+	must.Equal(t, left, "", "objects after uninstalling")
+}
+
+// requireMonitoring checks that Prometheus would select the team's monitor and rules, and that the team's
+// manager reports its leadership over plain HTTP.
+func (app team) requireMonitoring(t *testing.T) {
+	t.Helper()
+	selected := kubectl(t, "-n", app.namespace, "get", "servicemonitors,prometheusrules", "-l", "release=metrics", "-o", "yaml")
+	must.Contain(t, selected, "kind: ServiceMonitor", `namespace=~"`+app.namespace+`"`)
+
+	path := "/api/v1/namespaces/" + app.namespace + "/services/http:messaging-inbox-metrics:metrics/proxy/metrics"
+	leads := regexp.MustCompile(`leader_election_master_status{name="manager.messaginginbox.dev.*"} 1`)
+	var metrics string
+	var err error
+	if !wait.Within(timeout, time.Second, func() bool {
+		metrics, err = env.Kubectl(t.Context(), "get", "--raw", path)
+		return leads.MatchString(metrics)
+	}) {
+		t.Fatalf("the metrics show no leader: %v\n%s", err, metrics)
+	}
 }
 
 // Helm adopts the objects that kubectl installed, under a policy that requires a label. Uninstalling

@@ -259,11 +259,13 @@ spec:
     # The next two alerts count the leaders, and expect 1. Raise that number for each further shard or
     # cluster; the Helm chart does so for its shards. In a crash loop, a manager leads briefly after each
     # restart, so a leader counts only after five minutes.
+    # For a single namespace, the chart and config/namespaced/own-leader fill in the namespace matchers.
     - alert: InboxOperatorDown
       expr: |-
         (count(
-          max by (cluster, name) (leader_election_master_status{name=~"manager.messaginginbox.dev.*"}) == 1
-          and sum_over_time(max by (cluster, name) (leader_election_master_status{name=~"manager.messaginginbox.dev.*"})[10m:1m]) >= 5
+          max by (cluster, name) (leader_election_master_status{name=~"manager.messaginginbox.dev.*",namespace=~".*"}) == 1
+          and sum_over_time(max by (cluster, name) (
+            leader_election_master_status{name=~"manager.messaginginbox.dev.*",namespace=~".*"})[10m:1m]) >= 5
         ) or vector(0)) < 1
       for: 10m
       labels:
@@ -278,8 +280,9 @@ spec:
       # The deadlines disappear with the manager. This alert needs no earlier sample, so it never expires.
       expr: |-
         (count(
-          max by (cluster, name) (leader_election_master_status{name=~"manager.messaginginbox.dev.*"}) == 1
-          and sum_over_time(max by (cluster, name) (leader_election_master_status{name=~"manager.messaginginbox.dev.*"})[10m:1m]) >= 5
+          max by (cluster, name) (leader_election_master_status{name=~"manager.messaginginbox.dev.*",namespace=~".*"}) == 1
+          and sum_over_time(max by (cluster, name) (
+            leader_election_master_status{name=~"manager.messaginginbox.dev.*",namespace=~".*"})[10m:1m]) >= 5
         ) or vector(0)) < 1
       for: 24h
       labels:

@@ -97,10 +97,13 @@ spec:
 {{- $alerts := .Files.Get "files/alerts.yaml" }}
 {{- /* Each shard has its own leader. */ -}}
 {{- $alerts = replace "vector(0)) < 1" (printf "vector(0)) < %d" (add1 (len (.Values.shards | default list)))) $alerts }}
-{{- if .Values.namespaced }}
-{{- /* A leader in another namespace must not hide an outage of this operator. */ -}}
-{{- $leader := "name=~\"manager.messaginginbox.dev.*\"" }}
-{{- $alerts = replace $leader (printf "%s,namespace=%q" $leader .Release.Namespace) $alerts }}
+{{- $spec := (fromYaml $alerts).spec }}
+{{- range (first $spec.groups).rules }}
+{{- if and $.Values.namespaced (contains "leader_election_master_status" .expr) }}
+{{- /* Another team's leader must not hide an outage, and its outage is a separate alert. */ -}}
+{{- $_ := set . "expr" (replace `namespace=~".*"` (printf "namespace=~%q" $.Release.Namespace) .expr) }}
+{{- $_ = set .labels "namespace" $.Release.Namespace }}
+{{- end }}
 {{- end }}
 ---
 apiVersion: monitoring.coreos.com/v1
@@ -110,5 +113,5 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels:
     {{- toYaml (merge dict (.Values.metrics.alerts.labels | default dict) $labels) | nindent 4 }}
-spec: {{- toYaml ($alerts | fromYaml).spec | nindent 2 }}
+spec: {{- toYaml $spec | nindent 2 }}
 {{- end }}

@@ -1,0 +1,4 @@
+namespace: blog
+resources: [../../../../config/namespaced]
+components: [../../../../config/namespaced/monitoring]
+transformers: [../../../../config/namespaced/own-leader]
