@@ -39,8 +39,9 @@ func newDrillCommand() *cobra.Command {
 
 The drill writes a few records under the reserved transport name
 ` + drill.TransportName + `, using the database's clock, and deletes them immediately.
-It also deletes records left by an interrupted drill. Without -f, it uses
-Symfony's default table, messenger_inbox.
+Because of that name, it passes even if a trigger discards the records of one
+real transport. It also deletes records left by an interrupted drill. Without
+-f, it uses Symfony's default table, messenger_inbox.
 
 Set ` + databaseURLVariable + ` to the connection URL and, if needed, INBOX_DATABASE_CA
 to PEM CA certificates. To test the handlers' connections too, set

@@ -173,7 +173,7 @@ func (m *renewalModel) countGaps(paused bool) {
 }
 
 // dropMessagesBeyondDeadline forgets the messages that have lost their records to Symfony's GC in a way that
-// the deadline does not cover. It covers one pause and one trip; see "Repeated pauses" in the contract.
+// the deadline does not cover. It covers one pause and one trip; see "Remaining risks" in the contract.
 func (m *renewalModel) dropMessagesBeyondDeadline() {
 	ids := m.recordIDs()
 	m.messages = slices.DeleteFunc(m.messages, func(msg *message) bool {
