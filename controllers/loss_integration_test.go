@@ -107,6 +107,15 @@ func TestLoss_EndsOnAcknowledgementOrExpiry(t *testing.T) {
 	s.mustBeSafe(t)
 }
 
+func TestLoss_ReportedAfterSingleDeleteByAge(t *testing.T) {
+	t.Parallel()
+	s := newSteadyState(t, steadySpec)
+	pgtest.ExecuteAt(t, s.target(t), "DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '1 hour'")
+	s.restart(t)
+	s.step(t)
+	s.mustHaveLost(t)
+}
+
 func TestLoss_BlocksTableRecreation(t *testing.T) {
 	t.Parallel()
 	for name, spec := range map[string]string{

@@ -102,6 +102,11 @@ type TransportStatus struct {
 	// remains, the operator reports ForeignPurge.
 	// +optional
 	Oldest *Record `json:"oldest,omitempty"`
+	// needed is a record of a covered transport that is nearly as old as the required retention, or else the
+	// next younger one. If it is deleted before that age, the operator reports RecordsLost, unless a critical
+	// ForeignPurge explains it.
+	// +optional
+	Needed *Record `json:"needed,omitempty"`
 	// recent is the newest record of a covered transport that is at least ten minutes old. If it is
 	// deleted before its time, the operator reports RecordsLost.
 	// +optional

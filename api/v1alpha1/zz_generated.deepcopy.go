@@ -1105,6 +1105,11 @@ func (in *TransportStatus) DeepCopyInto(out *TransportStatus) {
 		*out = new(Record)
 		(*in).DeepCopyInto(*out)
 	}
+	if in.Needed != nil {
+		in, out := &in.Needed, &out.Needed
+		*out = new(Record)
+		(*in).DeepCopyInto(*out)
+	}
 	if in.Recent != nil {
 		in, out := &in.Recent, &out.Recent
 		*out = new(Record)

@@ -32,7 +32,8 @@ func (o *Observer) sampleTable(ctx context.Context) error {
 		return err
 	}
 	o.Counters = &counters
-	found, err := tablestats.ReadEnds(ctx, o.DB, o.Contract, o.Table, followedRecords(o.Inbox), counters.Clock)
+	neededAge := policy.NeededAge(&o.Inbox.Spec)
+	found, err := tablestats.ReadEnds(ctx, o.DB, o.Contract, o.Table, followedRecords(o.Inbox), counters.Clock, neededAge)
 	o.Facts.Records.Sample = &policy.TableSample{Rows: counters.Rows, Bytes: counters.Bytes, Ends: endsFacts(found)}
 	return err
 }
@@ -40,7 +41,9 @@ func (o *Observer) sampleTable(ctx context.Context) error {
 func followedRecords(inbox *v1alpha1.MessagingInbox) []tablestats.Followed {
 	var followed []tablestats.Followed
 	for _, t := range policy.FollowedTransports(inbox) {
-		followed = append(followed, tablestats.Followed{Transport: t.Name, Oldest: fromStatus(t.Oldest), Recent: fromStatus(t.Recent)})
+		followed = append(followed, tablestats.Followed{
+			Transport: t.Name, Oldest: fromStatus(t.Oldest), Needed: fromStatus(t.Needed), Recent: fromStatus(t.Recent),
+		})
 	}
 	return followed
 }
@@ -52,7 +55,8 @@ func endsFacts(found map[string]tablestats.Ends) map[string]policy.Ends {
 	facts := map[string]policy.Ends{}
 	for transport, ends := range found {
 		facts[transport] = policy.Ends{
-			HasOldest: ends.HasOldest, HasRecent: ends.HasRecent, Oldest: toStatus(ends.Oldest), Recent: toStatus(ends.Recent),
+			HasOldest: ends.HasOldest, HasNeeded: ends.HasNeeded, HasRecent: ends.HasRecent,
+			Oldest: toStatus(ends.Oldest), Needed: toStatus(ends.Needed), Recent: toStatus(ends.Recent),
 		}
 	}
 	return facts

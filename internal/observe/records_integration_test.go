@@ -38,7 +38,7 @@ const (
 	day = 24 * time.Hour
 	// steadyPeriod is the retention that steadySpec declares.
 	steadyPeriod = 7 * day
-	steadySpec   = `{retention: {applicationPeriod: 7d, period: 7d},
+	steadySpec   = `{retention: {applicationPeriod: 7d, period: 7d}, discardsFailedMessages: true,
   transports: [{name: orders, type: amqp}, {name: mail, type: amqp}, {name: payments, type: amqp}]}`
 )
 
@@ -96,7 +96,8 @@ func (g *steadyTable) literal(at time.Time) string {
 func (g *steadyTable) sample() []string {
 	g.t.Helper()
 	observed := must.Get(dbschema.Inspect(g.t.Context(), g.conn, contract)).Or(g.t)
-	ends := must.Get(tablestats.ReadEnds(g.t.Context(), g.conn, contract, observed, followedRecords(g.inbox), g.now)).Or(g.t)
+	neededAge := policy.NeededAge(&g.inbox.Spec)
+	ends := must.Get(tablestats.ReadEnds(g.t.Context(), g.conn, contract, observed, followedRecords(g.inbox), g.now, neededAge)).Or(g.t)
 	schema := policy.SchemaFacts{Met: true, TableID: fmt.Sprint(observed.OID)}
 	decision := policy.Evaluate(g.inbox, &policy.Facts{
 		Database: policy.DatabaseFacts{Inspected: true, SchemaName: contract.Schema, Schema: schema},
@@ -191,7 +192,7 @@ func TestSample_DetectsLoss(t *testing.T) {
 func TestSample_DetectsForeignPurge(t *testing.T) {
 	t.Parallel()
 	g := newSteadyTable(t, naiveShape, 4*day)
-	g.deleteOlderThan(3 * time.Hour)
+	g.deleteOlderThan(3 * day)
 	g.mustFind(v1alpha1.ReasonForeignPurge)
 	must.Equal(t, g.inbox.Status.Transports[0].ForeignPurge.Age.Duration, 4*day, "age of the purge")
 
@@ -200,7 +201,28 @@ func TestSample_DetectsForeignPurge(t *testing.T) {
 	must.Equal(t, g.inbox.Status.Transports[0].ForeignPurge.Age.Duration, 4*day, "age after TRUNCATE")
 }
 
-// The first purge takes an oldest record that has expired anyway.
+func TestSample_DetectsSingleDeleteByAge(t *testing.T) {
+	t.Parallel()
+	const lost, purge = v1alpha1.ReasonRecordsLost, v1alpha1.ReasonForeignPurge
+	for name, test := range map[string]struct {
+		oldest, leaves time.Duration
+		want           []string
+	}{
+		"pruned table, three hours left": {steadyPeriod + day, 3 * time.Hour, []string{lost}},
+		"pruned table, half a day left":  {steadyPeriod + day, day / 2, []string{lost}},
+		"young table":                    {4 * day, 3 * time.Hour, []string{lost, purge}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			g := newSteadyTable(t, naiveShape, test.oldest)
+			g.pass(5 * time.Minute)
+			g.deleteOlderThan(test.leaves)
+			must.EqualList(t, g.sample(), test.want)
+		})
+	}
+}
+
+// The first purge takes an oldest record that has expired anyway, and no needed one.
 func TestSample_DetectsSecondPurgeOfFullTable(t *testing.T) {
 	t.Parallel()
 	g := newSteadyTable(t, naiveShape, steadyPeriod+day)

@@ -53,7 +53,7 @@ func Evaluate(inbox *v1alpha1.MessagingInbox, facts *Facts, now time.Time) *Deci
 	purges := detectPurges(in)
 	plan := planRenewal(in.spec, in.renews, purges)
 	renewal := renewalStatus(in, plan, scan)
-	foundLoss := detectLoss(in)
+	foundLoss := detectLoss(in, purges)
 	loss := remainingLoss(in, foundLoss, renewal, scan)
 	schema := schemaStatus(in, loss)
 	transports := transportStatuses(in, schema, purges, loss)

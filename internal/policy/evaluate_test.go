@@ -206,13 +206,13 @@ func TestEvaluate_KeepsStatusOfQuietResource(t *testing.T) {
 	for name, prepare := range map[string]func(*world){
 		"healthy":              func(*world) {},
 		"after a run":          func(w *world) { w.scan(v1alpha1.ScanResult{}) },
-		"after a loss":         func(w *world) { w.loseRecords() },
+		"after a loss":         func(w *world) { w.truncate().step() },
 		"after a purge":        func(w *world) { w.deleteOlder("orders", day).step() },
 		"dropped table":        func(w *world) { w.drop() },
 		"undeclared transport": func(w *world) { w.record("mail", time.Hour).step() },
 		"unreachable":          func(w *world) { unreachable(w); w.step() },
 	} {
-		w := newWorld(t, ordinary+yearly).withRecords()
+		w := newWorld(t, ordinary+yearly).record("orders", day, time.Hour).step()
 		w.now = w.now.Add(123 * time.Millisecond)
 		prepare(w)
 		stored := must.Get(json.Marshal(w.Status)).Or(t)
@@ -247,7 +247,7 @@ func TestEvaluate_FitsStatusOfLargestResource(t *testing.T) {
 	w.step()
 
 	last := w.Status.Transports[transports-1]
-	must.Equal(t, len(last.Oldest.ID)+len(last.Recent.ID), 2*longestID, "the ids of the last transport")
+	must.Equal(t, len(last.Oldest.ID)+len(last.Needed.ID)+len(last.Recent.ID), 3*longestID, "the ids of the last transport")
 	must.Equal(t, last.ForeignPurge.Age.Duration, 2*day)
 	size := len(must.Get(json.Marshal(w.Status)).Or(t))
 	must.Equal(t, size < limit, true, size)

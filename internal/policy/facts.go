@@ -125,12 +125,12 @@ type TableSample struct {
 	Ends map[string]Ends
 }
 
-// Ends describes both ends of a transport's records.
+// Ends describes both ends of a transport's records, and the old end of those that are still needed.
 type Ends struct {
-	// HasOldest and HasRecent report whether the records in the stored status were found.
-	HasOldest, HasRecent bool
-	// Oldest and Recent are the records to follow from now on. Each is nil if there is no such record.
-	Oldest, Recent *v1alpha1.Record
+	// HasOldest, HasNeeded and HasRecent report whether the records in the stored status were found.
+	HasOldest, HasNeeded, HasRecent bool
+	// Oldest, Needed and Recent are the records to follow from now on. Each is nil if there is no such record.
+	Oldest, Needed, Recent *v1alpha1.Record
 }
 
 // TransportSample describes the transport names in the table.

@@ -8,13 +8,15 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 )
 
-// The status follows two records of each covered transport, and each reconcile looks them up by key.
+// The status follows three records of each covered transport, and each reconcile looks them up by key.
 // Renewal, VACUUM FULL and a failover keep the keys, so they raise no alarm.
 //
 //   - If the recent record is gone before its time, records were lost; see loss.go.
-//   - If only the oldest record is, another client deletes by age; see purge.go.
+//   - If the oldest record is, and the recent one remains, another client deletes by age; see purge.go.
+//   - The oldest record does not show how far such a deletion went, and may have expired anyway. The needed
+//     record is nearly as old as the required retention. If it is gone, records were lost too.
 //
-// A deletion between the two records is not seen. Nor is a TRUNCATE while all records are under ten minutes
+// A deletion between these records is not seen. Nor is a TRUNCATE while all records are under ten minutes
 // old, because no record is followed as recent yet.
 
 // FollowedTransports returns the stored status of each covered transport.
@@ -26,19 +28,35 @@ func FollowedTransports(inbox *v1alpha1.MessagingInbox) []v1alpha1.TransportStat
 	return followed
 }
 
+// minNeededLead covers clockSlack and the time until the next sample.
+const minNeededLead = 15 * time.Minute
+
+// NeededAge returns the age at which a younger record replaces a transport's needed record. It is a tenth below
+// the required retention, so that the record is still needed at the next sample, even after a short outage. It
+// is zero, which selects no record, if the window is unbounded.
+func NeededAge(spec *v1alpha1.MessagingInboxSpec) time.Duration {
+	ages := agesOf(spec, Requirement(spec))
+	if ages.Required == nil {
+		return 0
+	}
+	limit := min(*ages.Required, ages.lifetime) // Symfony can delete earlier if the retention is too short.
+	lead := max(limit/10, minNeededLead)
+	return max(limit-lead, 0)
+}
+
 // recordsToFollow returns the records of a covered transport that the next reconcile looks up.
-func recordsToFollow(in *inputs, stored v1alpha1.TransportStatus, loss *v1alpha1.LossStatus) (oldest, recent *v1alpha1.Record) {
+func recordsToFollow(in *inputs, stored v1alpha1.TransportStatus, loss *v1alpha1.LossStatus) (oldest, needed, recent *v1alpha1.Record) {
 	if ends, sampled := in.facts.Records.ends()[stored.Name]; sampled {
-		return ends.Oldest, ends.Recent
+		return ends.Oldest, ends.Needed, ends.Recent
 	}
 	// The records of a dropped table are kept only to recognize a restore. Once the loss has ended, they
 	// would report it again.
 	wasDropped := in.facts.Database.Schema.Missing || awaitsRestore(in.stored.Loss)
 	stillAwaitsRestore := awaitsRestore(loss)
 	if wasDropped && !stillAwaitsRestore {
-		return nil, nil
+		return nil, nil, nil
 	}
-	return stored.Oldest, stored.Recent
+	return stored.Oldest, stored.Needed, stored.Recent
 }
 
 // isGone reports whether a followed record, which may be nil, was looked up and not found.

@@ -91,29 +91,31 @@ func (w *world) sample() {
 	if !w.facts.Database.Schema.Usable() {
 		return
 	}
+	neededAge := NeededAge(&w.inbox.Spec)
 	sample := &TableSample{Rows: estimatedRows, Ends: map[string]Ends{}}
 	for _, stored := range FollowedTransports(w.inbox) {
-		sample.Ends[stored.Name] = w.table.ends(stored, w.now)
+		sample.Ends[stored.Name] = w.table.ends(stored, w.now, neededAge)
 	}
 	w.facts.Records.Sample = sample
 	w.facts.Records.Transports = w.table.transports(CoveredTransports(&w.inbox.Spec))
 }
 
-func (t table) ends(stored v1alpha1.TransportStatus, now time.Time) Ends {
-	var ends Ends
+func (t table) ends(stored v1alpha1.TransportStatus, now time.Time, neededAge time.Duration) Ends {
+	has := func(record *v1alpha1.Record) bool { return record != nil && !t[stored.Name][record.ID].IsZero() }
+	ends := Ends{HasOldest: has(stored.Oldest), HasNeeded: has(stored.Needed), HasRecent: has(stored.Recent)}
 	for id, handled := range t[stored.Name] {
-		if stored.Oldest != nil && stored.Oldest.ID == id {
-			ends.HasOldest = true
-		}
-		if stored.Recent != nil && stored.Recent.ID == id {
-			ends.HasRecent = true
-		}
 		record := &v1alpha1.Record{ID: id, HandledAt: *wholeSeconds(handled)}
 		if ends.Oldest == nil || handled.Before(ends.Oldest.HandledAt.Time) {
 			ends.Oldest = record
 		}
-		isNewest := ends.Recent == nil || handled.After(ends.Recent.HandledAt.Time)
-		if isNewest && now.Sub(handled) >= 10*time.Minute {
+		if now.Sub(handled) < 10*time.Minute {
+			continue
+		}
+		precedesNeeded := ends.Needed == nil || handled.Before(ends.Needed.HandledAt.Time)
+		if precedesNeeded && now.Sub(handled) <= neededAge {
+			ends.Needed = record
+		}
+		if ends.Recent == nil || handled.After(ends.Recent.HandledAt.Time) {
 			ends.Recent = record
 		}
 	}
@@ -204,8 +206,8 @@ func TestFollowedRecords_RaiseNoFalseAlarm(t *testing.T) {
 }
 
 func TestFollowedRecords_MissWhatTheContractExcludes(t *testing.T) {
-	w := newWorld(t, everyMinute).record("orders", 2*day, day, time.Hour).step()
-	delete(w.table["orders"], instantText(start.Add(-day)))
+	w := newWorld(t, everyMinute).record("orders", 2*day, day, 2*time.Hour, time.Hour).step()
+	delete(w.table["orders"], instantText(start.Add(-2*time.Hour)))
 	w.step().mustWarn("")
 
 	w = newWorld(t, everyMinute).record("orders", 9*time.Minute).step()

@@ -13,11 +13,11 @@ import (
 
 // detectLoss returns the loss that the facts show, or else the stored one. It returns nil if there is none, or
 // if the user has acknowledged it.
-func detectLoss(in *inputs) *v1alpha1.LossStatus {
+func detectLoss(in *inputs, purges purges) *v1alpha1.LossStatus {
 	loss := in.stored.Loss
 	switch {
 	case in.facts.Records.ends() != nil:
-		loss = lossAfterSample(in)
+		loss = lossAfterSample(in, purges)
 	case in.facts.Database.Schema.Missing && !awaitsRestore(loss) && hadNeededRecords(in):
 		loss = lossOfTable(in)
 	}
@@ -29,11 +29,15 @@ func detectLoss(in *inputs) *v1alpha1.LossStatus {
 
 // lossAfterSample compares the sample with the followed records. A new loss replaces the stored one, because
 // it ends later.
-func lossAfterSample(in *inputs) *v1alpha1.LossStatus {
+func lossAfterSample(in *inputs, purges purges) *v1alpha1.LossStatus {
 	var anyLost, anyFound bool
 	for _, stored := range FollowedTransports(in.inbox) {
 		ends := in.facts.Records.ends()[stored.Name]
-		if isGone(stored.Recent, ends.HasRecent) && countsAsLoss(in, stored.Recent.HandledAt.Time) {
+		recentLost := isGone(stored.Recent, ends.HasRecent) && countsAsLoss(in, stored.Recent.HandledAt.Time)
+		neededLost := isGone(stored.Needed, ends.HasNeeded) && isStillNeeded(in, stored.Needed.HandledAt.Time)
+		// A cleanup that goes on would otherwise be a new loss at every sample.
+		reportedAsPurge := isCriticalPurge(in, purges[stored.Name])
+		if recentLost || (neededLost && !reportedAsPurge) {
 			anyLost = true
 		}
 		if ends.HasOldest || ends.HasRecent {
@@ -95,6 +99,12 @@ func countsAsLoss(in *inputs, handled time.Time) bool {
 	return youngerThan(in, handled, limit) && mustExist(in, handled)
 }
 
+// isStillNeeded reports whether it is a loss that a transport's needed record of this time is gone.
+func isStillNeeded(in *inputs, handled time.Time) bool {
+	withinRequired := in.ages.Required == nil || youngerThan(in, handled, *in.ages.Required)
+	return withinRequired && mustExist(in, handled)
+}
+
 func lossID(loss *v1alpha1.LossStatus) string { return eventID("lost", loss.FoundAt.Time) }
 
 // awaitsRestore reports whether the loss, which may be nil, ends if the followed records are found again.
@@ -133,7 +143,7 @@ func remainingLoss(in *inputs, loss *v1alpha1.LossStatus, renewal *v1alpha1.Rene
 // returns nil unless records were lost, and an empty table would make that harmless.
 func QueueToCheck(inbox *v1alpha1.MessagingInbox, facts *Facts, now time.Time) *v1alpha1.Transport {
 	in := newInputs(inbox, facts, now)
-	if detectLoss(in) == nil {
+	if detectLoss(in, detectPurges(in)) == nil {
 		return nil
 	}
 	return soleQueueTable(in)

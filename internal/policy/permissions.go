@@ -108,7 +108,7 @@ func mayRenew(in *inputs) bool {
 // observations need the table.
 func MayMigrate(inbox *v1alpha1.MessagingInbox, facts *Facts, now time.Time) bool {
 	in := newInputs(inbox, facts, now)
-	return mayMigrate(in, detectLoss(in))
+	return mayMigrate(in, detectLoss(in, detectPurges(in)))
 }
 
 func mayMigrate(in *inputs, loss *v1alpha1.LossStatus) bool {

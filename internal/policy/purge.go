@@ -74,6 +74,14 @@ func recoveryAge(in *inputs, purge *v1alpha1.ForeignPurge) time.Duration {
 	return min(purge.Age.Duration+purge.Age.Duration/4, in.ages.lifetime)
 }
 
+// isCriticalPurge reports whether a purge, which may be nil, deleted a record within the required retention.
+func isCriticalPurge(in *inputs, purge *v1alpha1.ForeignPurge) bool {
+	if purge == nil {
+		return false
+	}
+	return in.ages.Required == nil || purge.Age.Duration < *in.ages.Required
+}
+
 // foreignPurge warns if another client deletes records before their time, as workers do that still run with
 // an earlier inbox.retention.
 func foreignPurge(in *inputs, purges purges) *v1alpha1.Warning {
@@ -81,7 +89,7 @@ func foreignPurge(in *inputs, purges purges) *v1alpha1.Warning {
 	if purge == nil {
 		return nil
 	}
-	critical := in.ages.Required == nil || purge.Age.Duration < *in.ages.Required
+	critical := isCriticalPurge(in, purge)
 	risk := "No message is expected to be redelivered that late, but younger records may be gone too."
 	if critical {
 		risk = "A message can be redelivered later than that, and would be handled twice."

@@ -29,7 +29,7 @@ func transportStatuses(in *inputs, schema *v1alpha1.SchemaStatus, purges purges,
 			status.Window = v1alpha1.NewCompactDuration(window.Duration)
 		}
 		if window.Covered {
-			status.Oldest, status.Recent = recordsToFollow(in, stored, loss)
+			status.Oldest, status.Needed, status.Recent = recordsToFollow(in, stored, loss)
 		}
 		statuses = append(statuses, status)
 	}

@@ -1843,6 +1843,27 @@ spec:
                     name:
                       description: name of the transport.
                       type: string
+                    needed:
+                      description: |-
+                        needed is a record of a covered transport that is nearly as old as the required retention, or else the
+                        next younger one. If it is deleted before that age, the operator reports RecordsLost, unless a critical
+                        ForeignPurge explains it.
+                      properties:
+                        handledAt:
+                          description: handledAt is when the record was written or
+                            last renewed.
+                          format: date-time
+                          type: string
+                        id:
+                          description: |-
+                            id is the message id. It is omitted if it is too long or not printable. The operator then cannot
+                            tell whether the record is deleted.
+                          maxLength: 256
+                          pattern: ^[^\x00-\x1f\x7f-\x9f]+$
+                          type: string
+                      required:
+                      - handledAt
+                      type: object
                     oldest:
                       description: |-
                         oldest is the oldest record of a covered transport. If it is deleted before its time while recent

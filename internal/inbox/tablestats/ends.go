@@ -19,8 +19,8 @@ const (
 	// recentAge is the minimum age of a recent record. A younger one may not have reached a replica, and a
 	// failover that loses it also loses its handler's changes.
 	recentAge = 10 * time.Minute
-	// maxIDBytes limits the size of an id as a JSON string. Two ids of each of 320 transports then take
-	// about a tenth of the size that Kubernetes allows for an object.
+	// maxIDBytes limits the size of an id as a JSON string. Three ids of each of 320 transports then take
+	// about a sixth of the size that Kubernetes allows for an object.
 	maxIDBytes = 256
 )
 
@@ -33,17 +33,18 @@ type Record struct {
 
 // Followed names the records of a transport that an earlier call of ReadEnds chose.
 type Followed struct {
-	Transport      string
-	Oldest, Recent Record
+	Transport              string
+	Oldest, Needed, Recent Record
 }
 
-// Ends describes both ends of a transport's records.
+// Ends describes both ends of a transport's records, and the old end of those that are still needed.
 type Ends struct {
-	// HasOldest and HasRecent report whether the Followed records were found. A record without an ID is
-	// never found.
-	HasOldest, HasRecent bool
-	// Oldest is the oldest record, and Recent the newest that is at least ten minutes old.
-	Oldest, Recent Record
+	// HasOldest, HasNeeded and HasRecent report whether the Followed records were found. A record without
+	// an ID is never found.
+	HasOldest, HasNeeded, HasRecent bool
+	// Oldest is the oldest record. Needed is the oldest within the neededAge of ReadEnds, and Recent is the
+	// newest. Those two are at least ten minutes old.
+	Oldest, Needed, Recent Record
 }
 
 // endsSQL looks up the followed records and chooses the next ones. It is one statement, so that no deletion
@@ -55,26 +56,34 @@ type Ends struct {
 const endsSQL = `SELECT followed.transport,
 		EXISTS (SELECT FROM {table}
 			WHERE "consumer" = followed.transport AND "message_id" = nullif(followed.oldest_id, '')),
+		EXISTS (SELECT FROM {table}
+			WHERE "consumer" = followed.transport AND "message_id" = nullif(followed.needed_id, '')),
 		coalesce((SELECT "handled_at" FROM {table}
 			WHERE "consumer" = followed.transport AND "message_id" = nullif(followed.recent_id, '') LIMIT 1)
 			>= %[1]s, false),
-		coalesce(left(oldest.id, $6), ''), %[2]s,
-		coalesce(left(recent.id, $6), ''), %[3]s
-	FROM unnest($1::text[], $2::text[], $3::text[], $4::timestamptz[]) AS followed (transport, oldest_id, recent_id, recent_at)
+		coalesce(left(oldest.id, $8), ''), %[2]s,
+		coalesce(left(needed.id, $8), ''), %[3]s,
+		coalesce(left(recent.id, $8), ''), %[4]s
+	FROM unnest($1::text[], $2::text[], $3::text[], $4::text[], $5::timestamptz[])
+		AS followed (transport, oldest_id, needed_id, recent_id, recent_at)
 	LEFT JOIN LATERAL (SELECT "message_id"::text AS id, "handled_at" AS at FROM {table}
 		WHERE "consumer" >= followed.transport AND "consumer" <= followed.transport
 			AND "handled_at" BETWEEN ` + earliestTime + ` AND ` + latestTime + `
 		ORDER BY "consumer", "handled_at" LIMIT 1) AS oldest ON true
 	LEFT JOIN LATERAL (SELECT "message_id"::text AS id, "handled_at" AS at FROM {table}
+		WHERE "consumer" >= followed.transport AND "consumer" <= followed.transport AND "handled_at" >= %[5]s
+		ORDER BY "consumer", "handled_at" LIMIT 1) AS needed ON needed.at <= %[6]s
+	LEFT JOIN LATERAL (SELECT "message_id"::text AS id, "handled_at" AS at FROM {table}
 		WHERE "consumer" >= followed.transport AND "consumer" <= followed.transport
-			AND "handled_at" BETWEEN ` + earliestTime + ` AND %[4]s
+			AND "handled_at" BETWEEN ` + earliestTime + ` AND %[6]s
 		ORDER BY "consumer" DESC, "handled_at" DESC LIMIT 1) AS recent ON true`
 
-// ReadEnds returns the Ends of each followed transport. now is the database's time. It returns nil if the
-// table lacks Symfony's index, and fails with SQLSTATE 42501 if row-level security could hide records.
+// ReadEnds returns the Ends of each followed transport. now is the database's time, and neededAge the
+// maximum age of Ends.Needed. It returns nil if the table lacks Symfony's index, and fails with SQLSTATE 42501
+// if row-level security could hide records.
 func ReadEnds(
 	ctx context.Context, on postgres.Beginner, contract dbschema.Contract, observed dbschema.Observed,
-	followed []Followed, now time.Time,
+	followed []Followed, now time.Time, neededAge time.Duration,
 ) (map[string]Ends, error) {
 	reader := newOrderedReader(contract, observed)
 	if !reader.hasTransportIndex {
@@ -82,45 +91,49 @@ func ReadEnds(
 	}
 	var all map[string]Ends
 	err := withIndexScans(ctx, on, postgres.Limits{}, func(tx pgx.Tx) (err error) {
-		all, err = reader.ends(ctx, tx, followed, now)
+		all, err = reader.ends(ctx, tx, followed, now, neededAge)
 		return err
 	})
 	if err != nil {
-		return nil, fmt.Errorf("reading the oldest and the recent records of %s.%s: %w", contract.Schema, contract.Table, err)
+		return nil, fmt.Errorf("reading the followed records of %s.%s: %w", contract.Schema, contract.Table, err)
 	}
 	return all, nil
 }
 
-func (o orderedReader) ends(ctx context.Context, tx pgx.Tx, followed []Followed, now time.Time) (map[string]Ends, error) {
+func (o orderedReader) ends(
+	ctx context.Context, tx pgx.Tx, followed []Followed, now time.Time, neededAge time.Duration,
+) (map[string]Ends, error) {
 	var (
-		transports, oldestIDs, recentIDs []string
-		recentTimes                      []time.Time
+		transports, oldestIDs, neededIDs, recentIDs []string
+		recentTimes                                 []time.Time
 	)
 	for _, f := range followed {
 		transports = append(transports, f.Transport)
 		oldestIDs = append(oldestIDs, f.Oldest.ID)
+		neededIDs = append(neededIDs, f.Needed.ID)
 		recentIDs = append(recentIDs, f.Recent.ID)
 		recentTimes = append(recentTimes, f.Recent.HandledAt)
 	}
 	statement := fmt.Sprintf(endsSQL,
-		o.inZone("followed.recent_at"), o.inZone("oldest.at"), o.inZone("recent.at"), o.inZone("$5::timestamptz"))
+		o.inZone("followed.recent_at"), o.inZone("oldest.at"), o.inZone("needed.at"), o.inZone("recent.at"),
+		o.inZone("$6::timestamptz"), o.inZone("$7::timestamptz"))
 	const cutIDsAt = maxIDBytes + 1                        // An id that was cut is still too long to be stored.
 	rows, err := tx.Query(ctx, o.names.Replace(statement), //nolint:rowserrcheck // ForEachRow checks it
-		transports, oldestIDs, recentIDs, recentTimes, now.Add(-recentAge), cutIDsAt)
+		transports, oldestIDs, neededIDs, recentIDs, recentTimes, now.Add(-neededAge), now.Add(-recentAge), cutIDsAt)
 	if err != nil {
 		return nil, err
 	}
 	var (
-		transport, oldestID, recentID string
-		hasOldest, hasRecent          bool
-		oldestAt, recentAt            *time.Time
+		transport, oldestID, neededID, recentID string
+		hasOldest, hasNeeded, hasRecent         bool
+		oldestAt, neededAt, recentAt            *time.Time
 	)
 	all := map[string]Ends{}
-	columns := []any{&transport, &hasOldest, &hasRecent, &oldestID, &oldestAt, &recentID, &recentAt}
+	columns := []any{&transport, &hasOldest, &hasNeeded, &hasRecent, &oldestID, &oldestAt, &neededID, &neededAt, &recentID, &recentAt}
 	_, err = pgx.ForEachRow(rows, columns, func() error {
 		all[transport] = Ends{
-			HasOldest: hasOldest, HasRecent: hasRecent,
-			Oldest: newRecord(oldestID, oldestAt), Recent: newRecord(recentID, recentAt),
+			HasOldest: hasOldest, HasNeeded: hasNeeded, HasRecent: hasRecent,
+			Oldest: newRecord(oldestID, oldestAt), Needed: newRecord(neededID, neededAt), Recent: newRecord(recentID, recentAt),
 		}
 		return nil
 	})

@@ -14,12 +14,15 @@ import (
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
+const maxNeededAge = 50 * time.Hour
+
 // ends calls ReadEnds, and converts the times to UTC so that records are comparable.
 func (w *watched) ends(now time.Time, followed []Followed) map[string]Ends {
 	w.t.Helper()
-	all := must.Get(ReadEnds(w.t.Context(), w.operator, contract, w.observed(), followed, now)).Or(w.t)
+	all := must.Get(ReadEnds(w.t.Context(), w.operator, contract, w.observed(), followed, now, maxNeededAge)).Or(w.t)
 	for transport, ends := range all {
 		ends.Oldest.HandledAt = ends.Oldest.HandledAt.UTC()
+		ends.Needed.HandledAt = ends.Needed.HandledAt.UTC()
 		ends.Recent.HandledAt = ends.Recent.HandledAt.UTC()
 		all[transport] = ends
 	}
@@ -39,7 +42,8 @@ func unseen(transports ...string) []Followed {
 func follow(all map[string]Ends) []Followed {
 	var followed []Followed
 	for _, transport := range slices.Sorted(maps.Keys(all)) {
-		followed = append(followed, Followed{Transport: transport, Oldest: all[transport].Oldest, Recent: all[transport].Recent})
+		ends := all[transport]
+		followed = append(followed, Followed{Transport: transport, Oldest: ends.Oldest, Needed: ends.Needed, Recent: ends.Recent})
 	}
 	return followed
 }
@@ -53,6 +57,7 @@ func TestReadEnds_ChoosesAndFindsRecords(t *testing.T) {
 		// A column without time zone ignores the offset.
 		records = `; INSERT INTO messenger_inbox VALUES
 			('orders', 'oldest', '2026-05-01 12:00Z'), ('orders', 'middle', '2026-05-04 11:49Z'),
+			('orders', 'too old', '2026-05-02 09:59Z'), ('orders', 'needed', '2026-05-02 10:00Z'),
 			('orders', 'recent', '2026-05-04 11:50Z'), ('orders', 'young', '2026-05-04 11:51Z'),
 			('orders', 'past', '-infinity'), ('orders', 'future', 'infinity'),
 			('new', 'oldest', '2026-05-04 11:59Z'), ('new', 'recent', '20000-01-01Z'),
@@ -68,10 +73,11 @@ func TestReadEnds_ChoosesAndFindsRecords(t *testing.T) {
 			w := watch(t, statements+records)
 			pgtest.Execute(t, w.operator, "SET timezone = 'Europe/Berlin'") // must not affect the result
 			oldest := Record{ID: "oldest", HandledAt: start.Add(-72 * time.Hour)}
+			needed := Record{ID: "needed", HandledAt: start.Add(-maxNeededAge)}
 			recent := Record{ID: "recent", HandledAt: start.Add(-10 * time.Minute)}
 			chosen := w.ends(start, unseen("orders", "new", "odd", "unused"))
 			want := map[string]Ends{
-				"orders": {Oldest: oldest, Recent: recent},
+				"orders": {Oldest: oldest, Needed: needed, Recent: recent},
 				"new":    {Oldest: Record{ID: "oldest", HandledAt: start.Add(-time.Minute)}},
 				"odd":    {},
 				"unused": {},
@@ -82,18 +88,20 @@ func TestReadEnds_ChoosesAndFindsRecords(t *testing.T) {
 
 			const update = "UPDATE messenger_inbox SET handled_at = "
 			for _, step := range []struct {
-				name, statement      string
-				hasOldest, hasRecent bool
+				name, statement                 string
+				hasOldest, hasNeeded, hasRecent bool
 			}{
-				{"unchanged", "VACUUM FULL messenger_inbox", true, true},
-				{"time moved back", update + "'2026-05-04 11:49:59Z' WHERE message_id = 'recent'", true, false},
-				{"renewed", update + "'2026-05-04 12:00Z'", true, true},
-				{"oldest deleted", "DELETE FROM messenger_inbox WHERE consumer = 'orders' AND message_id = 'oldest'", false, true},
-				{"transport deleted", "DELETE FROM messenger_inbox WHERE consumer = 'orders'", false, false},
+				{"unchanged", "VACUUM FULL messenger_inbox", true, true, true},
+				{"time moved back", update + "'2026-05-04 11:49:59Z' WHERE message_id = 'recent'", true, true, false},
+				{"renewed", update + "'2026-05-04 12:00Z'", true, true, true},
+				{"oldest deleted", "DELETE FROM messenger_inbox WHERE consumer = 'orders' AND message_id = 'oldest'", false, true, true},
+				{"needed deleted", "DELETE FROM messenger_inbox WHERE message_id = 'needed'", false, false, true},
+				{"transport deleted", "DELETE FROM messenger_inbox WHERE consumer = 'orders'", false, false, false},
 			} {
 				pgtest.Execute(t, w.operator, step.statement)
 				found := w.ends(start, follow(chosen))["orders"]
 				must.Equal(t, found.HasOldest, step.hasOldest, step.name, "oldest")
+				must.Equal(t, found.HasNeeded, step.hasNeeded, step.name, "needed")
 				must.Equal(t, found.HasRecent, step.hasRecent, step.name, "recent")
 			}
 		})
@@ -125,7 +133,7 @@ func TestReadEnds_OmitsIDsThatStatusCannotHold(t *testing.T) {
 			record.ID = id
 		}
 		found := w.ends(start, follow(w.ends(start, unseen("orders"))))
-		must.Equal(t, found["orders"], Ends{HasOldest: kept, HasRecent: kept, Oldest: record, Recent: record}, id)
+		must.Equal(t, found["orders"], Ends{HasOldest: kept, HasNeeded: kept, HasRecent: kept, Oldest: record, Needed: record, Recent: record}, id)
 	}
 }
 
@@ -134,7 +142,7 @@ func TestReadEnds_OmitsInvalidUTF8(t *testing.T) {
 	w.operator = w.connect()
 	pgtest.Execute(t, w.operator, table, `INSERT INTO messenger_inbox VALUES ('orders', E'caf\xe9', '2026-05-04 11:00')`)
 	record := Record{HandledAt: start.Add(-time.Hour)}
-	must.Equal(t, w.ends(start, unseen("orders"))["orders"], Ends{Oldest: record, Recent: record})
+	must.Equal(t, w.ends(start, unseen("orders"))["orders"], Ends{Oldest: record, Needed: record, Recent: record})
 }
 
 func TestReadEnds_RequiresSymfonysIndex(t *testing.T) {
@@ -154,6 +162,6 @@ func TestReadEnds_FailsUnderRowLevelSecurity(t *testing.T) {
 	must.Equal(t, w.ends(start, unseen("orders"))["orders"].Oldest.ID, "a")
 
 	pgtest.ExecuteAt(t, w.url, "ALTER TABLE messenger_inbox ENABLE ROW LEVEL SECURITY")
-	_, err := ReadEnds(t.Context(), w.operator, contract, w.observed(), unseen("orders"), start)
+	_, err := ReadEnds(t.Context(), w.operator, contract, w.observed(), unseen("orders"), start, maxNeededAge)
 	must.Fail(t, err, "42501")
 }

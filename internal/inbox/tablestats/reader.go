@@ -1,5 +1,5 @@
 // Package tablestats reads from the inbox table: PostgreSQL's cumulative statistics, the transport names,
-// and the records at both ends of each transport.
+// and the followed records of each transport.
 package tablestats
 
 import (

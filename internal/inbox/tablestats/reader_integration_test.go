@@ -24,7 +24,7 @@ func BenchmarkSample(b *testing.B) {
 	observed := must.Get(dbschema.Inspect(b.Context(), conn, contract)).Or(b)
 	followed := []Followed{{Transport: "orders"}}
 	for b.Loop() {
-		followed = follow(must.Get(ReadEnds(b.Context(), conn, contract, observed, followed, time.Now())).Or(b))
+		followed = follow(must.Get(ReadEnds(b.Context(), conn, contract, observed, followed, time.Now(), maxNeededAge)).Or(b))
 		must.Get(ReadCounters(b.Context(), conn, contract, observed)).Or(b)
 	}
 }
