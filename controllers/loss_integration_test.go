@@ -116,6 +116,29 @@ func TestLoss_ReportedAfterSingleDeleteByAge(t *testing.T) {
 	s.mustHaveLost(t)
 }
 
+func TestLoss_InWrongDatabaseAsksAboutConnection(t *testing.T) {
+	t.Parallel()
+	const advice = "First check that the connection in spec.database still names the application's database."
+	s := newSteadyState(t, steadySpec)
+	right, wrong := s.target(t), pgtest.Shared(t).NewDatabase(t)
+	connectTo := func(url string) {
+		putSecret(t, s.inbox.Namespace, "url", url)
+		s.step(t)
+	}
+	connectTo(wrong)
+	s.mustWarn(t, v1alpha1.ReasonRecordsLost, advice)
+	s.mustBe(t, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonRecordsLost, advice)
+	connectTo(right)
+	s.mustBeSafe(t)
+
+	// With a table in the wrong database, the status forgets the followed records, so the warning stays.
+	pgtest.ExecuteAt(t, wrong, symfony.InboxTable, symfony.InboxIndex)
+	connectTo(wrong)
+	connectTo(right)
+	s.acknowledge(t, s.mustWarn(t, v1alpha1.ReasonRecordsLost, advice).ID)
+	s.mustBeSafe(t)
+}
+
 func TestLoss_BlocksTableRecreation(t *testing.T) {
 	t.Parallel()
 	for name, spec := range map[string]string{
@@ -141,7 +164,7 @@ func TestLoss_BlocksTableRecreation(t *testing.T) {
 			s.step(t)
 			lost := s.mustHaveLost(t)
 			s.mustBe(t, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonRecordsLost,
-				"Restore it", lost.ID)
+				"restore the table", lost.ID)
 			if pgtest.ValueAt[int64](t, s.target(t), "SELECT count(*) FROM pg_class WHERE relname = 'messenger_inbox'") != 0 {
 				t.Fatal("the table was recreated")
 			}

@@ -191,7 +191,8 @@ func recordsLost(in *inputs, loss *v1alpha1.LossStatus, scan *v1alpha1.ScanResul
 	id := lossID(loss)
 	fact := fmt.Sprintf("Table %s lost records of messages that were handled before %s.", tableName(in), instantText(loss.FoundAt.Time))
 	// After a restore of the whole database, the lost records would make workers skip work that was undone.
-	remedy := "Unless the whole database was reset or restored, pause the workers and restore the records from a backup."
+	remedy := checkConnection +
+		" Then, unless the whole database was reset or restored, pause the workers and restore the records from a backup."
 	if previous := previousTable(in, loss); previous != "" {
 		fact = fmt.Sprintf("The spec now names table %s, which lacks the records of table %s.", tableName(in), previous)
 		remedy = revertOrMove
@@ -214,6 +215,9 @@ func recordsLost(in *inputs, loss *v1alpha1.LossStatus, scan *v1alpha1.ScanResul
 		return nil
 	}
 }
+
+// checkConnection precedes the advice to restore, because a wrong, empty database looks like a loss.
+const checkConnection = "First check that the connection in spec.database still names the application's database."
 
 // revertOrMove is the next step if there is a previousTable.
 const revertOrMove = "Revert the change of the spec, or move the table with its records."
@@ -254,7 +258,7 @@ func refusesNewTable(in *inputs, loss *v1alpha1.LossStatus) bool {
 // describeDrop explains the result of refusesNewTable.
 func describeDrop(in *inputs, loss *v1alpha1.LossStatus) string {
 	fact := fmt.Sprintf("Table %s was dropped while its records were still needed. It is not recreated", tableName(in))
-	remedy := "Restore it from a backup."
+	remedy := checkConnection + " If it does, restore the table from a backup."
 	if previous := previousTable(in, loss); previous != "" {
 		fact = fmt.Sprintf("The spec now names table %s, but the records of table %s are still needed. "+
 			"The new table is not created", tableName(in), previous)

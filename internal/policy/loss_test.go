@@ -24,7 +24,7 @@ func TestRecordsLost_ReportsEachKindOfLoss(t *testing.T) {
 			lose(w)
 			w.step().mustWarn("RecordsLost critical",
 				"Table public.messenger_inbox lost records of messages that were handled before 2026-05-04T12:00:00Z.",
-				"Unless the whole database was reset or restored, pause the workers and restore the records",
+				"Then, unless the whole database was reset or restored, pause the workers and restore the records",
 				"twice until 2026-05-08T16:00:00Z", "After a loss or a restore, only the verdict handled")
 			must.Equal(t, w.Status.Warnings[0].ID, "lost-20260504-120000")
 		})
