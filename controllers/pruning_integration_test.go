@@ -8,10 +8,12 @@ import (
 	"testing"
 	"time"
 
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/controllers/jobs"
@@ -113,6 +115,32 @@ func TestPruning_StopsWhenSuspendedOrUnsafe(t *testing.T) {
 			s.step(t)
 			s.mustHaveJobs(t, 0)
 		})
+	}
+}
+
+// Any user who can create Jobs can apply the operator's labels.
+func TestPruning_IgnoresJobOfAnotherOwner(t *testing.T) {
+	t.Parallel()
+	s, own := newWithFirstJob(t, "pruning: {schedule: '* * * * *'}")
+	owner := metav1.OwnerReference{APIVersion: "batch/v1", Kind: "CronJob", Name: "other", UID: "other", Controller: new(true)}
+	createForeign := func(name string) *batchv1.Job {
+		job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{
+			Namespace: own.Namespace, Name: name, Labels: own.Labels, OwnerReferences: []metav1.OwnerReference{owner},
+		}}
+		job.Spec.Template.Spec = *own.Spec.Template.Spec.DeepCopy()
+		apply(t, job)
+		return job
+	}
+	// By their numbers, the first Job would be a leftover to delete, and the second a run to record.
+	prefix := strings.TrimSuffix(own.Name, "1")
+	earlier, later := createForeign(prefix+"0"), createForeign(prefix+"9")
+	s.finishJob(t, later, 0, &pruner.Report{Result: pruner.ResultDone, RowsDeleted: 500})
+	s.finishJob(t, own, 0, &pruner.Report{Result: pruner.ResultDone, RowsDeleted: 10})
+	s.step(t)
+
+	must.Equal(t, s.inbox.Status.Pruning.RowsDeleted, 10, "rowsDeleted")
+	for _, job := range []*batchv1.Job{earlier, later} {
+		must.Succeed(t, kube.Get(t.Context(), client.ObjectKeyFromObject(job), job))
 	}
 }
 
