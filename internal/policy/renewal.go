@@ -65,8 +65,8 @@ func planRenewal(spec *v1alpha1.MessagingInboxSpec, renews bool, purges purges) 
 	}
 	plan := RenewalPlan{Enabled: true, Rule: rule, MaxAge: math.MaxInt64, MaxDowntime: spec.Redelivery.GetMaxDowntime()}
 	for _, transport := range ScannedFailuresAndOutboxes(spec) {
-		if _, maxAge := DeclaredMaxAge(transport); maxAge != nil {
-			plan.MaxAge = min(plan.MaxAge, maxAge.Duration.Duration)
+		if maxAge, isDeclared := declaredMaxAge(transport); isDeclared {
+			plan.MaxAge = min(plan.MaxAge, maxAge)
 		}
 	}
 	return plan

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -131,24 +132,18 @@ func ratio(declared *intstr.IntOrString) *redelivery.Ratio {
 	return new(redelivery.Ratio(decimal.ScaledValue(resource.Nano)))
 }
 
-// DeclaredMaxAge returns the name and value of the field that limits how long a message stays in a
-// failure transport. The value is nil if no limit is declared.
-func DeclaredMaxAge(failure *v1alpha1.Transport) (field string, longest *v1alpha1.Duration) {
-	switch {
-	case failure.Redelivery == nil:
-		return "", nil
-	case failure.Redelivery.Window != nil &&
-		setting(failure.Redelivery.Window).Value >= setting(failure.Redelivery.MaxAge).Value:
-		return "window", failure.Redelivery.Window
-	default:
-		return "maxAge", failure.Redelivery.MaxAge
-	}
+// declaredMaxAge returns how long a message stays in a failure transport: the longer of its maxAge and its
+// window. It returns false if neither is declared.
+func declaredMaxAge(failure *v1alpha1.Transport) (time.Duration, bool) {
+	own := cmp.Or(failure.Redelivery, &v1alpha1.TransportRedelivery{})
+	longest := max(setting(own.MaxAge).Value, setting(own.Window).Value)
+	return longest, own.MaxAge != nil || own.Window != nil
 }
 
 // requiredRetention returns the longest window plus the margin, or nil if it is unbounded.
 func requiredRetention(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement) *time.Duration {
 	required, bounded := requirement.WithMargin(spec.Retention.GetMarginPercent())
-	if !bounded || len(requirement.Undeclared) > 0 {
+	if !bounded {
 		return nil
 	}
 	return &required
