@@ -106,3 +106,12 @@ func TestWithNotes_SanitizesMessage(t *testing.T) {
 	must.Contain(t, message, "Safe. a b c")
 	must.Equal(t, len(message), maxMessage)
 }
+
+func TestDisplayText_KeepsTextOfMaximumLength(t *testing.T) {
+	longest := strings.Repeat("a", maxMessage)
+	must.Equal(t, displayText(longest), longest)
+}
+
+func TestJoinNames_CountsTheRest(t *testing.T) {
+	must.Equal(t, joinNames(strings.Fields("a b c d e f g")), "a, b, c, d, e, and 2 more")
+}

@@ -202,3 +202,19 @@ func TestDroppedTable_IsRecreatedIfItHadOnlyLeaseRows(t *testing.T) {
 	w.drop().mustWarn("")
 	must.Equal(t, w.MayMigrate, true)
 }
+
+func TestRecordsLost_NeedsNoStoredRetention(t *testing.T) {
+	for _, stored := range []*v1alpha1.RetentionStatus{nil, {}} {
+		w := newWorld(t, window100h).withRecords()
+		w.inbox.Status.Retention = stored
+		w.truncate().step().mustWarn("RecordsLost critical")
+	}
+}
+
+func TestRecordsLost_IsDatedByDatabaseIfItsClockDiffers(t *testing.T) {
+	for ahead, want := range map[time.Duration]time.Duration{59 * time.Second: 0, time.Minute: time.Minute} {
+		w := newWorld(t, window100h)
+		w.facts.Database.ClockAhead = ahead
+		must.Equal(t, w.loseRecords().Status.Loss.FoundAt.Sub(start), want)
+	}
+}

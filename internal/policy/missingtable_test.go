@@ -60,3 +60,27 @@ func TestMissingTable_SearchPathIsCheckedWhileRestoreIsAwaited(t *testing.T) {
 	must.Equal(t, CheckResolvedSchema(w.inbox, "public"), nil)
 	must.Equal(t, CheckResolvedSchema(w.inbox, "other") != nil, true, "another schema is refused")
 }
+
+func TestMissingTable_KeepsIdentityOnlyWhileItsRecordsAreMissed(t *testing.T) {
+	must.Equal(t, newWorld(t, window100h).step().drop().Status.Schema.TableID, "", "without records")
+
+	w := newWorld(t, window100h).withRecords().drop()
+	must.Equal(t, w.Status.Schema.TableID, "a")
+	w.table = nil
+	must.Equal(t, w.restore().Status.Schema.TableID, "restored", "before the new table is sampled")
+}
+
+// Without a connection the schema is unresolved, so the table's name differs from the stored one.
+func TestMissingTable_OutageIsNoChangeOfSpec(t *testing.T) {
+	w := newWorld(t, window100h).withRecords().drop()
+	unreachable(w)
+	w.step().mustWarn("RecordsLost critical", "Table messenger_inbox lost records")
+}
+
+func TestMissingTable_HarmlessDropIsNoLossOnceMessagesArrive(t *testing.T) {
+	w := newWorld(t, ordinary).findTables("public.messenger_messages").withRecords()
+	w.facts.Records.QueuesEmpty = true
+	w.drop().mustWarn("")
+	w.facts.Records.QueuesEmpty = false
+	w.truncate().restore().mustWarn("")
+}

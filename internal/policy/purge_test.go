@@ -82,3 +82,9 @@ func TestForeignPurge_EndsWhenSpecAccountsForIt(t *testing.T) {
 	purgedAfterWeek(t).change(twoTransports + "retention: {applicationPeriod: 7d}").mustWarn("")
 	purgedAfterWeek(t).change("transports: [{name: mail, type: amqp}]\n  " + year).mustWarn("")
 }
+
+func TestForeignPurge_EndsIfFastClockExplainsIt(t *testing.T) {
+	w := purgedAfterWeek(t)
+	w.change(twoTransports + "retention: {period: 30d, applicationPeriod: 168h6m}").mustWarn("ForeignPurge")
+	w.change(twoTransports + "retention: {period: 30d, applicationPeriod: 168h5m}").mustWarn("")
+}

@@ -151,3 +151,18 @@ func TestReady_MentionsPendingPlan(t *testing.T) {
 	mustBe(t, Summarize(conditions)[0], metav1.ConditionTrue, v1alpha1.ReasonSucceeded,
 		"a migration of the table is pending")
 }
+
+func TestReady_IsUnknownAfterFailedQueryOnlyIfCheckWouldPass(t *testing.T) {
+	failQuery := func(w *world) *world {
+		w.facts.Records.TransportsFailure = &errclass.Failure{Reason: v1alpha1.ReasonUnreachable, Message: "timeout"}
+		return w.step()
+	}
+	const ready = v1alpha1.ConditionReady
+	failQuery(newCheck(t, "")).mustBe(ready, metav1.ConditionUnknown, v1alpha1.ReasonUnreachable, "transport names: timeout")
+	failQuery(newCheck(t, "retention: {period: 1h}")).mustBe(ready, metav1.ConditionFalse, v1alpha1.ReasonTooShort)
+	failQuery(newWorld(t, ordinary)).mustBe(ready, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
+}
+
+func TestSummarize_MentionsNoWarningIfThereIsNone(t *testing.T) {
+	must.Equal(t, Summarize(allGood())[0].Message, "The table is ready and the retention covers the redelivery window.")
+}

@@ -178,3 +178,21 @@ func TestUncoveredTransports_LeavesNoPlaceToIdleOnes(t *testing.T) {
 	w.record("mail", 0).step()
 	must.EqualList(t, w.Status.Table.UncoveredTransports, []v1alpha1.UncoveredTransport{{Name: "mail", Since: *hoursAgo(0)}})
 }
+
+func TestCoverageComplete_DrawsNoConclusionFromUnusableTable(t *testing.T) {
+	const complete = v1alpha1.ConditionCoverageComplete
+	w := newWorld(t, everyMinute).truncate().step()
+	w.mustBe(complete, metav1.ConditionUnknown, v1alpha1.ReasonNoRecords)
+	w.drop().mustBe(complete, metav1.ConditionUnknown, v1alpha1.ReasonNotInspected)
+	w.restore().withRecords().drop().mustBe(complete, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
+}
+
+func TestNothingRecorded_IsFalseAtAnySignOfRecords(t *testing.T) {
+	for name, stats := range map[string]*v1alpha1.TableStatus{
+		"rows":                {Rows: 1},
+		"oldest record":       {OldestRecord: hoursAgo(1)},
+		"uncovered transport": {UncoveredTransports: []v1alpha1.UncoveredTransport{{Name: "mail"}}},
+	} {
+		must.Equal(t, NothingRecorded(&v1alpha1.MessagingInboxStatus{Table: stats}), false, name)
+	}
+}

@@ -2,6 +2,7 @@ package policy
 
 import (
 	"fmt"
+	"math"
 	"strings"
 	"testing"
 	"time"
@@ -229,4 +230,29 @@ func TestRetentionSafe_AdvisesApplicationPeriodThatScheduleAccepts(t *testing.T)
 		mustBe(v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonTooShort, "too rare")
 	w.change(ordinary+"retention: {applicationPeriod: 57h}").
 		mustBe(v1alpha1.ConditionRetentionSafe, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
+}
+
+func TestPlanRenewal_TakesLongerOfMaxAgeAndWindow(t *testing.T) {
+	for limits, want := range map[string]time.Duration{
+		"":                       math.MaxInt64,
+		"maxAge: 2d":             2 * day,
+		"window: 3d":             3 * day,
+		"maxAge: 2d, window: 3d": 3 * day,
+		"maxAge: 4d, window: 3d": 4 * day,
+	} {
+		spec := declared(t, withFailureQueue("type: doctrine, redelivery: {"+limits+"}"))
+		must.Equal(t, planRenewal(spec, true, nil).MaxAge, want, limits)
+	}
+}
+
+func TestRecordsRenewed_FailsOnlyIfRunFailedBeforeItsScan(t *testing.T) {
+	after := func(run v1alpha1.PruningRun) metav1.Condition {
+		w := newWorld(t, ordinary).step()
+		w.startRun()
+		return conditionOf(w.endRun(run).Decision, v1alpha1.ConditionRecordsRenewed)
+	}
+	scan := &v1alpha1.ScanResult{StartedAt: wholeSeconds(start)}
+	mustBe(t, after(v1alpha1.PruningRun{Result: v1alpha1.RunRefused}), metav1.ConditionFalse, v1alpha1.ReasonRenewalIncomplete)
+	mustBe(t, after(v1alpha1.PruningRun{Result: v1alpha1.RunFailed, Scan: scan}), metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
+	mustBe(t, after(v1alpha1.PruningRun{Result: v1alpha1.RunStopped}), metav1.ConditionUnknown, v1alpha1.ReasonPending, "No scan")
 }

@@ -196,3 +196,14 @@ func TestRequirement_CountsSyncRetriesAndFailures(t *testing.T) {
 		t.Errorf("required %s with retries and %s with a failure transport", retrying, forwarding)
 	}
 }
+
+func TestRetentionSafe_NamesPeriodThatEqualsApplicationPeriod(t *testing.T) {
+	spec := declared(t, ordinary+"retention: {period: 7d, applicationPeriod: 7d}")
+	must.Contain(t, RetentionSafe(spec, Requirement(spec)).Message, "spec.retention.period is 7d")
+}
+
+func TestRetentionSafe_RefusesPeriodOfZero(t *testing.T) {
+	spec := declared(t, ordinary)
+	spec.Retention.Period = &v1alpha1.Duration{}
+	mustBe(t, RetentionSafe(spec, Requirement(spec)), metav1.ConditionFalse, v1alpha1.ReasonTooShort, "expire immediately")
+}

@@ -161,3 +161,21 @@ func TestEvaluate_RepeatsStoppedRunOnlyIfScheduled(t *testing.T) {
 		must.EqualList(t, w.Events, []Event{{Reason: "RunStopped", Action: "Prune", Message: "Job prune was stopped."}})
 	}
 }
+
+func TestRequest_IsAnsweredOnce(t *testing.T) {
+	w := newWorld(t, everyMinute)
+	w.inbox.Status.LastRequest = &v1alpha1.RequestStatus{ID: "prune@1", Result: string(v1alpha1.RunDone)}
+	must.Equal(t, w.annotate(v1alpha1.RequestAnnotation, "prune@1").StartRun.Requested, false)
+	must.Equal(t, w.annotate(v1alpha1.RequestAnnotation, "prune@2").StartRun.Requested, true)
+}
+
+func TestIsRequestedDryRun_MatchesJobAndKind(t *testing.T) {
+	for request, want := range map[v1alpha1.RequestStatus]bool{
+		{ID: "dry-run@1", Job: "a"}: true,
+		{ID: "dry-run@1", Job: "b"}: false,
+		{ID: "prune@1", Job: "a"}:   false,
+	} {
+		inbox := &v1alpha1.MessagingInbox{Status: v1alpha1.MessagingInboxStatus{LastRequest: &request}}
+		must.Equal(t, IsRequestedDryRun(inbox, "a"), want, request)
+	}
+}

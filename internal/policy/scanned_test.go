@@ -163,3 +163,23 @@ func TestFailedMessagesMayWait_CountsOldFailureQueueButNoWorkQueue(t *testing.T)
 		must.Equal(t, failedMessagesMayWait(afterMove(t, offRoute+", failureTransport: dead"), scan), false, kind, "work queue")
 	}
 }
+
+func TestScannedTransports_FollowMessagesNotDeclarations(t *testing.T) {
+	spec := declared(t, `transports:
+  - {name: mail, type: amqp, failureTransport: first}
+  - {name: orders, type: amqp, outbox: outbox, failureTransport: first}
+  - {name: dead, type: doctrine, inbox: false}
+  - {name: first, type: doctrine, inbox: false, failureTransport: dead}
+  - {name: outbox, type: doctrine, inbox: false}`)
+	for range 20 { // The transports pass through a map, whose order can be right by chance.
+		var names []string
+		for _, transport := range ScannedTransports(spec) {
+			names = append(names, string(transport.Name))
+		}
+		must.EqualList(t, names, []string{"outbox", "first", "dead"})
+	}
+}
+
+func TestRenews_IgnoresFoundTablesWithoutInbox(t *testing.T) {
+	must.Equal(t, Renews(declared(t, "transports: [{name: orders, type: amqp, inbox: false}]"), 1), false)
+}

@@ -18,3 +18,11 @@ func TestStaggerMinute_SpreadsResources(t *testing.T) {
 	}
 	must.Equal(t, len(minutes), 15)
 }
+
+// A record is renewed at an age of 12 hours, and must then survive two intervals.
+func TestScheduleTooRare_AcceptsExactlyTwoIntervals(t *testing.T) {
+	for period, want := range map[string]bool{"348h": false, "347h59m": true} {
+		spec := declared(t, ordinary+"pruning: {schedule: '@weekly'}\n  retention: {applicationPeriod: "+period+"}")
+		must.Equal(t, scheduleTooRare(spec), want, period)
+	}
+}

@@ -71,6 +71,7 @@ func TestRecordsRenewed_SaysWhatReadOnlyScanCanRenew(t *testing.T) {
 func TestRetentionSafe_TellsCheckHowToPruneBeforeSymfony(t *testing.T) {
 	for spec, want := range map[string]string{
 		"":                                 "",
+		"retention: {period: 167h}":        "",
 		"retention: {period: 168h}":        "Lower or unset spec.retention.period.",
 		"pruning: {schedule: '0 0 * * *'}": "Prune more often.",
 	} {

@@ -24,3 +24,15 @@ func TestTableStatus_TakesOldestRecordFromCoveredTransports(t *testing.T) {
 	must.Equal(t, w.step().Status.Table.OldestRecord.Time, start.Add(-day), "during an outage")
 	must.Equal(t, w.Status.Table.Rows, estimatedRows, "during an outage")
 }
+
+func TestTableIsEmpty_OnlyIfCompleteQueryFoundNoRecord(t *testing.T) {
+	must.Equal(t, RecordFacts{Transports: &TransportSample{All: true}}.TableIsEmpty(), true)
+	for name, found := range map[string]*TransportSample{
+		"no query":             nil,
+		"incomplete query":     {},
+		"undeclared transport": {All: true, Others: []string{"mail"}},
+		"covered transport":    {All: true, LastRecords: map[string]time.Time{"orders": start}},
+	} {
+		must.Equal(t, RecordFacts{Transports: found}.TableIsEmpty(), false, name)
+	}
+}

@@ -141,3 +141,8 @@ func TestRenewalStatus_TakesLastScanOnlyFromRunThatReadTheQueues(t *testing.T) {
 		must.Equal(t, cmp.Or(w.Status.Renewal.LastScan, &metav1.Time{}).Time, test.want, name)
 	}
 }
+
+func TestRecordsProtected_RepeatsSingleWarning(t *testing.T) {
+	warning := v1alpha1.Warning{Reason: v1alpha1.ReasonRecordsLost, Message: "Records were lost."}
+	must.Equal(t, RecordsProtected([]v1alpha1.Warning{warning}).Message, warning.Message)
+}
