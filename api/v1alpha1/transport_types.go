@@ -94,7 +94,7 @@ type Transport struct {
 	Inbox *bool `json:"inbox,omitempty"`
 
 	// batchHandlers declares that this transport uses batch handlers. Symfony does not record their
-	// messages, so CoverageComplete warns that the inbox cannot protect them.
+	// messages, and the inbox's transaction can lose their work, so use a transport without an inbox.
 	// +optional
 	BatchHandlers bool `json:"batchHandlers,omitempty"`
 

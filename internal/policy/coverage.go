@@ -97,7 +97,7 @@ func unprotectedTransports(spec *v1alpha1.MessagingInboxSpec) string {
 		// An unused failure transport gets its own advice below.
 		exempt := auxiliary[transport.Name] || slices.Contains(unused, window.Transport) || OnlyExcludesTable(spec, transport)
 		switch {
-		case transport.BatchHandlers:
+		case transport.BatchHandlers && transport.HasInbox():
 			batch = append(batch, window.Transport)
 		case redeliversWithoutInbox(transport) && !exempt:
 			without = append(without, window.Transport)
@@ -126,8 +126,9 @@ func unprotectedTransports(spec *v1alpha1.MessagingInboxSpec) string {
 		exception = "If " + joinNames(copies) + " is only a copy of a queue table, it needs no change."
 	}
 	return joinSentences(exception, advice,
-		describe(without, "inbox is false. Enable it in the application and here."),
-		describe(batch, "Symfony does not record batch handlers. Make them idempotent."),
+		describe(without, "inbox is false. If that is intended, nothing needs to be done."),
+		describe(batch, "Symfony does not record batch handlers. "+
+			"The transaction can also lose their work, so route them to a transport without an inbox."),
 		describe(slices.Compact(chained), "Symfony finds no record from a second failure transport. Use only one."))
 }
 

@@ -18,7 +18,12 @@ func TestCoverage_NamesUnprotectedTransports(t *testing.T) {
 		"all recorded": {"[{name: a, type: amqp}]", metav1.ConditionTrue, ""},
 		"batch handlers": {
 			"[{name: a, type: amqp, batchHandlers: true}]", metav1.ConditionFalse,
-			"from a can be handled twice, because Symfony does not record batch handlers",
+			"from a can be handled twice, because Symfony does not record batch handlers. " +
+				"The transaction can also lose their work, so route them to a transport without an inbox.",
+		},
+		"batch handlers without an inbox": {
+			"[{name: a, type: amqp, inbox: false, batchHandlers: true}]", metav1.ConditionFalse,
+			"from a can be handled twice, because inbox is false. If that is intended, nothing needs to be done.",
 		},
 		"inbox off on sync that retries": {
 			"[{name: a, type: sync, inbox: false, redelivery: {retryStrategy: {}}}]", metav1.ConditionFalse,
