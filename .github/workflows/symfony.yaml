@@ -27,7 +27,7 @@ jobs:
     - uses: shivammathur/setup-php@v2
       with:
         php-version: "8.4"
-        extensions: amqp, pdo_pgsql
+        extensions: amqp, pdo_pgsql, redis
         coverage: none
     - run: composer update --working-dir=test/symfony/testdata
     - run: make test-symfony SYMFONY_AUTOLOAD=bin/symfony/autoload.php

@@ -76,6 +76,8 @@ func TestCronGuide_DeletesEarlyOnlyAfterLastStep(t *testing.T) {
 	edit, check := blocks[0], blocks[1] // The third block is for Kubernetes.
 	r.do(t, edit)
 	r.do(t, check)
+	dryRun := search(t, "`(inbox prune .*--dry-run)`", prepareGuide)[0].text
+	r.terminal.run(t, command{dryRun, "...\nDone: ... Would delete 1 record ..."})
 	must.EqualList(t, survivorsOf(t, r.database, prune, "finished", "waiting"), []string{"waiting"})
 }
 
@@ -109,7 +111,7 @@ func TestCronGuide_RenewsForRedis(t *testing.T) {
 	r := newCronReader(t, "localhost:6379", server.Address())
 	pgtest.ExecuteAt(t, r.database, symfony.InboxTable, symfony.InboxIndex, recordOfFailedMessage)
 
-	r.onPrepareGuide().follow(t, "1. Install the CLI")
+	r.onPrepareGuide().follow(t, "1. Install the CLI", "2. Enable Symfony's inbox")
 	r.followQueuesGuide(t, "Redis from cron")
 	r.requireRenewedRecord(t)
 	must.Equal(t, r.hold(t).Round(24*time.Hour), 96*time.Hour, "first hold")

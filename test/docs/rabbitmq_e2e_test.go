@@ -67,6 +67,7 @@ func importRabbitApplication(t *testing.T, env *environment.Environment, binarie
 		`mail: {dsn: 'amqp://rabbitmq/shop/mail', inbox: {retention: 31536000}}
       async:
         dsn: 'amqp://rabbitmq/shop/async'`)
+	editConfig(t, dir, "inbox_transaction: [async]", "inbox_transaction: [async, mail]")
 	app.run(t, command{text: fmt.Sprintf(`export KUBECONFIG='%s' DATABASE_URL='%s' PATH="%s:%s:$PATH"`,
 		env.Kubeconfig, url, binaries, filepath.Dir(env.KubectlPath()))})
 	importer, _ := importAndLint(t)

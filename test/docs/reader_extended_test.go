@@ -23,6 +23,7 @@ func newReader(t *testing.T, page, database string, replacements ...string) *rea
 		"sudo ln", "ln",
 		"/usr/local/bin", r.bin,
 		"/srv/app", r.app,
+		clonePlaceholder, quotedRoot(t),
 	})
 	r.terminal = newShell(t, r.app)
 	r.terminal.run(t, command{text: "export HOME='" + r.home + "' PATH='" + r.path() + "'"})

@@ -16,8 +16,8 @@ const (
 	monitoringGuide = "docs/guides/monitoring.md"
 )
 
-// preparedApplication returns the directory of a Symfony application that has the messenger.yaml and
-// inbox.yaml of "Prepare your application".
+// preparedApplication returns the directory of a Symfony application that has the middleware,
+// messenger.yaml and inbox.yaml of "Prepare your application".
 func preparedApplication(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -29,7 +29,36 @@ func preparedApplication(t *testing.T) string {
 		content := search(t, pattern, prepareGuide)[0].text
 		must.Succeed(t, os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600))
 	}
+	terminal := newShell(t, dir)
+	for _, c := range copyCommands(t) {
+		terminal.run(t, command{text: strings.ReplaceAll(c.text, clonePlaceholder, quotedRoot(t))})
+	}
 	return dir
+}
+
+// clonePlaceholder stands for the repository's directory in the guide's commands.
+const clonePlaceholder = "/path/to/clone"
+
+// quotedRoot returns the repository's absolute path as one word for a shell.
+func quotedRoot(t *testing.T) string {
+	t.Helper()
+	return "'" + must.Get(filepath.Abs(root)).Or(t) + "'"
+}
+
+// copyCommands returns the commands that copy the middleware into the application.
+func copyCommands(t *testing.T) []command {
+	t.Helper()
+	all := commandsIn(t, section(t, prepareGuide, "2. Enable Symfony's inbox"))
+	return slices.DeleteFunc(all, func(c command) bool { return slices.Contains(untested, c.text) })
+}
+
+// editConfig replaces a text in the messenger.yaml of the application in dir.
+func editConfig(t *testing.T, dir, before, after string) {
+	t.Helper()
+	file := filepath.Join(dir, "config", "packages", "messenger.yaml")
+	config := string(must.Get(os.ReadFile(file)).Or(t))
+	must.Contain(t, config, before)
+	must.Succeed(t, os.WriteFile(file, []byte(strings.Replace(config, before, after, 1)), 0o600))
 }
 
 // withShorterPeriod edits a manifest as the diff in the step "Keep the table small" shows.
@@ -102,7 +131,7 @@ func (s setupStep) commands(t *testing.T) []command {
 
 func setupCommands(t *testing.T) []command {
 	t.Helper()
-	var commands []command
+	commands := copyCommands(t)
 	for _, step := range setupSteps {
 		commands = append(commands, step.commands(t)...)
 	}
@@ -141,36 +170,13 @@ func TestPrepareGuide_LastStepShortensPeriod(t *testing.T) {
 	terminal.run(t, command{"inbox check -f inbox.yaml", "...\nRetention: required 56h, application period 365d, prune after 30d\n..."})
 }
 
-func TestPrepareGuide_SecondBusNeedsOnlyNamedIgnore(t *testing.T) {
-	t.Parallel()
-	const file = "config/packages/messenger_plain.yaml"
-	dir := preparedApplication(t)
-	config := search(t, "(?s)```yaml\n# "+file+"\n(.*?)```", prepareGuide)[0].text
-	must.Succeed(t, os.WriteFile(filepath.Join(dir, file), []byte(config), 0o600))
-	rule := search(t, "`--ignore ([a-z-]+)`", prepareGuide)[0].text
-
-	importer, linter := importAndLint(t)
-	terminal := newShell(t, dir)
-	for _, c := range []command{
-		importer,
-		{linter.text, "...\nerrors: 0, warnings: 1, notes: 0 (searched src)"},
-		{linter.text + " --strict --ignore " + rule, linter.output},
-		{text: "inbox check -f inbox.yaml"},
-	} {
-		terminal.run(t, c)
-	}
-}
-
 // Most applications have a sync transport, and many have their own retries or a batch handler.
 func TestPrepareGuide_StepsFitOrdinaryApplication(t *testing.T) {
 	t.Parallel()
 	dir := preparedApplication(t)
-	configFile := filepath.Join(dir, "config", "packages", "messenger.yaml")
-	config := strings.NewReplacer(
-		"      async:\n", "      sync: 'sync://'\n      async:\n",
-		"        inbox:", "        retry_strategy: {max_retries: 5}\n        inbox:",
-	).Replace(string(must.Get(os.ReadFile(configFile)).Or(t)))
-	must.Succeed(t, os.WriteFile(configFile, []byte(config), 0o600))
+	plain := search(t, "`(plain: .*?)`", prepareGuide)[0].text
+	editConfig(t, dir, "      async:\n", "      sync: 'sync://'\n      "+plain+"\n      async:\n")
+	editConfig(t, dir, "        inbox:", "        retry_strategy: {max_retries: 5}\n        inbox:")
 	const handler = "<?php\n\nfinal class Indexer implements BatchHandlerInterface {}\n"
 	must.Succeed(t, os.MkdirAll(filepath.Join(dir, "src"), 0o700))
 	must.Succeed(t, os.WriteFile(filepath.Join(dir, "src", "Indexer.php"), []byte(handler), 0o600))
@@ -181,8 +187,8 @@ func TestPrepareGuide_StepsFitOrdinaryApplication(t *testing.T) {
 		importer,
 		{"cat inbox.yaml", "...\n- name: sync\n...\nmaxRetries: 5\n..."},
 		{linter.text, "...\nsrc/Indexer.php:3...\n...\nerrors: 0, warnings: 1, notes: 0 (searched src)"},
-		{text: `sed -i 's/^    - name: async$/&\n      batchHandlers: true/' inbox.yaml`},
-		linter,
+		{text: `sed -i 's/^    - name: plain$/&\n      batchHandlers: true/' inbox.yaml`},
+		{linter.text + " --strict", linter.output},
 		{text: "inbox check -f inbox.yaml"},
 	} {
 		terminal.run(t, c)

@@ -10,4 +10,10 @@ messenger:
     failed: 'doctrine://default?queue_name=failed'
   buses:
     messenger.bus.default:
-      middleware: [doctrine_transaction]
+      middleware: [{inbox_transaction: [async]}]
+
+services:
+  inbox_transaction:
+    class: App\Messenger\InboxTransactionMiddleware
+    abstract: true
+    arguments: ['@doctrine.dbal.default_connection']

@@ -10,10 +10,13 @@ if (getenv('SYMFONY_AUTOLOAD')) {
 }
 
 require_once 'Doctrine/DBAL/autoload.php';
+require_once 'Doctrine/ORM/autoload.php';
+require_once 'Symfony/Bridge/Doctrine/autoload.php';
 require_once 'Symfony/Bundle/FrameworkBundle/autoload.php';
 require_once 'Symfony/Component/Console/autoload.php';
 require_once 'Symfony/Component/Dotenv/autoload.php';
 require_once 'Symfony/Component/Messenger/autoload.php';
 require_once 'Symfony/Component/Messenger/Bridge/Amqp/autoload.php';
 require_once 'Symfony/Component/Messenger/Bridge/Doctrine/autoload.php';
+require_once 'Symfony/Component/Messenger/Bridge/Redis/autoload.php';
 require_once 'Symfony/Component/Yaml/autoload.php';

@@ -7,14 +7,16 @@ use Doctrine\DBAL\Exception\UniqueConstraintViolationException;
 use Symfony\Component\Messenger\Envelope;
 use Symfony\Component\Messenger\Middleware\MiddlewareInterface;
 use Symfony\Component\Messenger\Middleware\StackInterface;
+use Symfony\Component\Messenger\Stamp\FlushBatchHandlersStamp;
 use Symfony\Component\Messenger\Stamp\MessageIdStamp;
+use Symfony\Component\Messenger\Stamp\NoAutoAckStamp;
 use Symfony\Component\Messenger\Stamp\ReceivedStamp;
 use Symfony\Component\Messenger\Stamp\SentToFailureTransportStamp;
 
-/** Runs the statements of Symfony 8.2's inbox on an older Symfony. It requires an open transaction. */
+/** Runs the statements of Symfony 8.2's inbox for one transport, on an older Symfony. It requires an open transaction. */
 final class StandInInboxMiddleware implements MiddlewareInterface
 {
-    public function __construct(private Connection $db, private int $retentionSeconds)
+    public function __construct(private Connection $db, private string $transport, private int $retentionSeconds)
     {
     }
 
@@ -32,15 +34,29 @@ final class StandInInboxMiddleware implements MiddlewareInterface
     public function handle(Envelope $envelope, StackInterface $stack): Envelope
     {
         $consumer = $envelope->last(SentToFailureTransportStamp::class)?->getOriginalReceiverName()
-            ?? $envelope->last(ReceivedStamp::class)->getTransportName();
+            ?? $envelope->last(ReceivedStamp::class)?->getTransportName();
+        if ($consumer !== $this->transport || $envelope->last(FlushBatchHandlersStamp::class)) {
+            return $stack->next()->handle($envelope, $stack);
+        }
         $id = $envelope->last(MessageIdStamp::class)->getId();
+        if (!$this->record($consumer, $id)) {
+            return $envelope;
+        }
+        $handled = $stack->next()->handle($envelope, $stack);
+        $waitsInBatch = null !== $handled->last(NoAutoAckStamp::class);
+        if ($waitsInBatch) {
+            $this->db->delete('messenger_inbox', ['consumer' => $consumer, 'message_id' => $id]);
+        }
 
-        return $this->record($consumer, $id) ? $stack->next()->handle($envelope, $stack) : $envelope;
+        return $handled;
     }
 
     /** Returns whether the message is new. */
     private function record(string $consumer, string $id): bool
     {
+        if (!$this->db->isTransactionActive()) {
+            throw new \LogicException('The inbox needs a database transaction.');
+        }
         $now = time();
         $this->db->createSavepoint('inbox');
         try {

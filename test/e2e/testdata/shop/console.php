@@ -13,7 +13,7 @@
 
 namespace App;
 
-use Doctrine\DBAL\Connection as Database;
+use App\Messenger\InboxTransactionMiddleware;
 use Doctrine\DBAL\DriverManager;
 use Doctrine\DBAL\Tools\DsnParser;
 use Symfony\Component\DependencyInjection\ServiceLocator;
@@ -42,6 +42,9 @@ use Symfony\Component\Messenger\Worker;
 
 require_once __DIR__.'/../../../symfony/testdata/autoload.php';
 require_once __DIR__.'/inbox.php';
+require_once __DIR__.'/../../../../docs/examples/InboxTransactionMiddleware.php';
+
+const SIGKILL = 9;
 
 final class ShipOrder
 {
@@ -54,31 +57,17 @@ final class InjectedFault extends \RuntimeException
 {
 }
 
-/** Opens the transaction of the inbox and the handler, and injects the fault that is named, if any. */
-final class TransactionMiddleware implements MiddlewareInterface
+/** Calls a function after the rest of the bus has handled the message. */
+final class AfterMiddleware implements MiddlewareInterface
 {
-    private const SIGKILL = 9;
-
-    public function __construct(private Database $db, private ?string $fault)
+    public function __construct(private \Closure $after)
     {
     }
 
     public function handle(Envelope $envelope, StackInterface $stack): Envelope
     {
-        $handled = $this->db->transactional(function () use ($envelope, $stack) {
-            $handled = $stack->next()->handle($envelope, $stack);
-            if ('--fail-before-commit' === $this->fault) {
-                throw new InjectedFault('The warehouse is closed.');
-            }
-
-            return $handled;
-        });
-        if ('--fail-after-commit' === $this->fault) {
-            throw new InjectedFault('The reply to COMMIT was lost.');
-        }
-        if ('--kill-after-commit' === $this->fault) {
-            posix_kill(getmypid(), self::SIGKILL);
-        }
+        $handled = $stack->next()->handle($envelope, $stack);
+        ($this->after)();
 
         return $handled;
     }
@@ -103,10 +92,20 @@ $orders = getenv('AMQP_DSN') ? $amqp(getenv('AMQP_DSN')) : $doctrine('orders');
 $failed = $doctrine('failed');
 $transports = new ServiceLocator(['orders' => fn () => $orders, 'failed' => fn () => $failed]);
 
+$fault = $argv[3] ?? null;
 $bus = new MessageBus([
     new RejectRedeliveredMessageMiddleware(),
-    new TransactionMiddleware($db, fault: $argv[3] ?? null),
-    inboxMiddleware($db, (int) getenv('INBOX_RETENTION')),
+    new AfterMiddleware(fn () => match ($fault) {
+        '--fail-after-commit' => throw new InjectedFault('The reply to COMMIT was lost.'),
+        '--kill-after-commit' => posix_kill(getmypid(), SIGKILL),
+        default => null,
+    }),
+    new InboxTransactionMiddleware($db, 'orders'),
+    new AfterMiddleware(fn () => match ($fault) {
+        '--fail-before-commit' => throw new InjectedFault('The warehouse is closed.'),
+        default => null,
+    }),
+    inboxMiddleware($db, 'orders', (int) getenv('INBOX_RETENTION')),
     new HandleMessageMiddleware(new HandlersLocator([
         ShipOrder::class => [fn (ShipOrder $order) => $db->insert('shipments', ['order_number' => $order->number])],
     ])),

@@ -39,14 +39,14 @@ function createInboxTable(Connection $db): void
 }
 
 /** Both inboxes collect garbage for every new message instead of one in 1000. */
-function inboxMiddleware(Connection $db, int $retentionSeconds): MiddlewareInterface
+function inboxMiddleware(Connection $db, string $transport, int $retentionSeconds): MiddlewareInterface
 {
     if (!symfonyHasInbox()) {
-        return new StandInInboxMiddleware($db, $retentionSeconds);
+        return new StandInInboxMiddleware($db, $transport, $retentionSeconds);
     }
     $inbox = new DoctrineInbox($db, retention: $retentionSeconds, gcProbability: 1.0);
 
-    return new InboxMiddleware(new ServiceLocator(['orders' => fn () => $inbox]), failureTransportNames: ['failed']);
+    return new InboxMiddleware(new ServiceLocator([$transport => fn () => $inbox]), failureTransportNames: ['failed']);
 }
 
 if (!symfonyHasInbox()) {
