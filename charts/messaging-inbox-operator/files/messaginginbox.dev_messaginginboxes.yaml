@@ -871,7 +871,7 @@ spec:
                     batchHandlers:
                       description: |-
                         batchHandlers declares that this transport uses batch handlers. Symfony does not record their
-                        messages, so CoverageComplete warns that the inbox cannot protect them.
+                        messages, and the inbox's transaction can lose their work, so use a transport without an inbox.
                       type: boolean
                     dispatchesAfterCurrentBus:
                       description: |-
@@ -917,8 +917,9 @@ spec:
                       type: string
                     queue:
                       description: |-
-                        queue says where the messages of a doctrine or redis transport wait. A redis transport is scanned
-                        only if it is a failure transport or an outbox.
+                        queue says where the messages of a doctrine or redis transport wait. Without it, a doctrine
+                        transport is expected in the table messenger_messages of the inbox's database, and a redis
+                        transport is not scanned.
                       properties:
                         caSecretRef:
                           description: |-
@@ -1227,12 +1228,11 @@ spec:
                       type: object
                     scan:
                       description: |-
-                        scan set to false switches off renewal for this failure transport or outbox; a failure
-                        transport then needs redelivery.maxAge. By default, pruning runs scan a doctrine transport, and a
-                        redis transport with queue.secretRef, and renew the records of the waiting messages. A
-                        doctrine transport is expected in the table messenger_messages of the inbox's database. If it
-                        is elsewhere, set queue. Runs also scan each other queue table of the inbox's schema, and each
-                        table that queue.table names without queue.secretRef, unless scan is false for it.
+                        scan set to false switches off renewal for this transport; a failure transport then needs
+                        redelivery.maxAge. By default, runs scan each doctrine failure transport and outbox, each redis
+                        transport with queue.secretRef, and each doctrine transport with queue.secretRef and no inbox.
+                        They also scan each queue table of the inbox's schema, and each table that queue.table names
+                        without queue.secretRef.
                       type: boolean
                     type:
                       description: type of the transport. The window of a custom transport
@@ -1519,8 +1519,7 @@ spec:
                         format: int64
                         type: integer
                       scan:
-                        description: scan describes the scan of the failure queues
-                          and outboxes.
+                        description: scan describes the scan of the queues.
                         properties:
                           missedDeadline:
                             description: missedDeadline is the deadline of the scan,
@@ -1647,8 +1646,7 @@ spec:
                     type: integer
                 type: object
               renewal:
-                description: renewal describes the scans of the failure queues and
-                  outboxes.
+                description: renewal describes the scans of the queues.
                 properties:
                   deadline:
                     description: |-
