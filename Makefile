@@ -204,23 +204,27 @@ SOAK ?= 10
 faults: ## Test deduplication under faults on RabbitMQ, Redis and Doctrine (SOAK=200 runs longer).
 	go run ./test/faults --soak $(SOAK)
 
-# Random transport topologies per soak test, at about 50 per second for all tests together.
-SOAK_TOPOLOGIES ?= 100000
+# Random transport topologies per soak test. Each takes about 0.1 CPU seconds for all tests together.
+SOAK_TOPOLOGIES ?= 5000
 
-# Random pruner episodes per soak, at about one per second.
-SOAK_EPISODES ?= 1000
+# Random pruner episodes per soak, at about one CPU second each.
+SOAK_EPISODES ?= 500
 
-# Random histories of an installation per soak, at about 15 seconds each.
-SOAK_HISTORIES ?= 200
+# Random histories of an installation per soak, at about 25 CPU seconds each. They run in parallel.
+SOAK_HISTORIES ?= 40
+
+# The limit for each of these three models, which should need about ten minutes on two cores.
+# All three limits, the compilation and the fuzz tests must fit the timeout of .github/workflows/soak.yaml.
+SOAK_TIMEOUT ?= 45m
 
 # -rapid.seed=0 selects a random seed. The other models do so unless PRUNER_SEED or HISTORY_SEED is set.
 .PHONY: soak
 soak: ## Run the models and the fuzz tests with random seeds (SOAK_TOPOLOGIES, SOAK_EPISODES, SOAK_HISTORIES).
-	go test -count=1 -timeout 60m -run 'Window|Renewal' ./test/simulation -rapid.seed=0 -rapid.checks=$(SOAK_TOPOLOGIES)
+	go test -count=1 -timeout $(SOAK_TIMEOUT) -run 'Window|Renewal' ./test/simulation -rapid.seed=0 -rapid.checks=$(SOAK_TOPOLOGIES)
 	go test -count=1 $(OTHER_PROPERTIES) -rapid.seed=0
-	PRUNER_EPISODES=$(SOAK_EPISODES) go test -count=1 -tags integration,extended -timeout 8h $(PRUNER_MODEL)
+	PRUNER_EPISODES=$(SOAK_EPISODES) go test -count=1 -tags integration,extended -timeout $(SOAK_TIMEOUT) $(PRUNER_MODEL)
 	$(with_api_server) HISTORY_COUNT=$(SOAK_HISTORIES) \
-		go test -count=1 -tags integration,extended -timeout 8h -run TestHistory_RandomLeavesNoTrace ./controllers
+		go test -count=1 -tags integration,extended -timeout $(SOAK_TIMEOUT) -run TestHistory_RandomLeavesNoTrace ./controllers
 	hack/fuzz $(FUZZTIME)
 
 .PHONY: bench
