@@ -162,7 +162,7 @@ func TestParity_Renewal(t *testing.T) {
 					list = listJobs(t, inbox, jobs.Prune)
 					return len(list) > 0
 				})
-				env := runconfig.Env{runconfig.DatabasePrefix + runconfig.URLSuffix: role.URL}
+				env := runconfig.Env{runconfig.DatabasePrefix + runconfig.URLSuffix: role.URL}.ForCLI(v1alpha1.DatabaseSpec{})
 				report := must.Get(runner.Prune(t.Context(), configOf(t, &list[0]), env, nil)).Or(t)
 				apiserver.FinishJob(t, kube, &list[0], 0, string(must.Get(report.JSON()).Or(t)))
 			}

@@ -109,7 +109,7 @@ func TestRenewal_ManagerRecordsRenewOnlyRun(t *testing.T) {
 	startManager(t, s.inbox.Namespace)
 	awaitReady(t, s.inbox)
 	job := &s.mustHaveJobs(t, 1)[0]
-	env := runconfig.Env{runconfig.DatabasePrefix + runconfig.URLSuffix: s.target(t)}
+	env := runconfig.Env{runconfig.DatabasePrefix + runconfig.URLSuffix: s.target(t)}.ForCLI(v1alpha1.DatabaseSpec{})
 	s.finishJob(t, job, 0, new(must.Get(runner.Prune(t.Context(), configOf(t, job), env, nil)).Or(t)))
 	inbox := await(t, s.inbox, v1alpha1.ConditionRecordsRenewed, metav1.ConditionTrue, v1alpha1.ReasonSucceeded,
 		"public.messenger_messages")

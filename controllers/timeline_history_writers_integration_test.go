@@ -205,7 +205,7 @@ func (s *installation) runOperator(w *writer) bool {
 		return false
 	}
 	job := activeJob(s.t, s.jobs(s.t))
-	report, err := runner.Prune(s.t.Context(), configOf(s.t, job), s.env(w.server), nil)
+	report, err := runner.Prune(s.t.Context(), configOf(s.t, job), s.env(w.server).ForCLI(v1alpha1.DatabaseSpec{}), nil)
 	w.lastRun = commandResult{exitCode: runner.ExitCode(runner.PruneError(report, err))}
 	s.finishJob(s.t, job, int32(w.lastRun.exitCode), &report) //nolint:gosec // Exit codes are small.
 	s.step(s.t)

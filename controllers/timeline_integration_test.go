@@ -251,7 +251,7 @@ func (l *timeline) operate() {
 		return
 	}
 	job := activeJob(l.t, l.jobs(l.t))
-	env := runconfig.Env{runconfig.DatabasePrefix + runconfig.URLSuffix: l.target(l.t)}
+	env := runconfig.Env{runconfig.DatabasePrefix + runconfig.URLSuffix: l.target(l.t)}.ForCLI(v1alpha1.DatabaseSpec{})
 	l.mustKeepUndeclaredRecords(&l.inbox.Spec, func() {
 		report := must.Get(runner.Prune(l.t.Context(), configOf(l.t, job), env, nil)).Or(l.t)
 		l.deleted = report.RowsDeleted

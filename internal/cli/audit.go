@@ -84,16 +84,14 @@ func (a *auditFlags) run(command *cobra.Command) error {
 	if err := a.validate(); err != nil {
 		return err
 	}
-	env := environment(command)
 	var inbox *v1alpha1.MessagingInbox
 	if len(a.files) > 0 {
 		var err error
 		if inbox, err = readManifest(a.files); err != nil {
 			return err
 		}
-		env = databaseEnvironment(command, inbox)
 	}
-	announceFallback(command, env)
+	env := connectionsOf(command, inbox)
 	options := a.options(inbox, env)
 	config, err := env.Database()
 	if err != nil {
@@ -138,7 +136,7 @@ func (a *auditFlags) validate() error {
 }
 
 // options combines the flags with the manifest, which is nil without -f.
-func (a *auditFlags) options(inbox *v1alpha1.MessagingInbox, env runconfig.Env) audit.Options {
+func (a *auditFlags) options(inbox *v1alpha1.MessagingInbox, env runconfig.Connections) audit.Options {
 	options := audit.Options{
 		Table: audit.SymfonyTable(a.table), Retention: redelivery.DefaultInboxRetention,
 		QueueTables: a.queueTables, FailureQueues: a.failureQueues,

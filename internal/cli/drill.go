@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/inbox/drill"
@@ -65,16 +66,15 @@ drill, a missing privilege or an unreachable database.`,
 
 func (d *drillFlags) run(command *cobra.Command) error {
 	table := symfonyTable
-	env := environment(command)
+	var inbox *v1alpha1.MessagingInbox
 	if len(d.files) > 0 {
-		inbox, err := readManifest(d.files)
-		if err != nil {
+		var err error
+		if inbox, err = readManifest(d.files); err != nil {
 			return err
 		}
 		table = runconfig.Contract(&inbox.Spec)
-		env = databaseEnvironment(command, inbox)
 	}
-	announceFallback(command, env)
+	env := connectionsOf(command, inbox)
 	ctx, stop := untilSignal(command.Context())
 	defer stop()
 	report := drillTable(ctx, table, env)
@@ -90,7 +90,7 @@ func (d *drillFlags) run(command *cobra.Command) error {
 }
 
 // drillTable tests the inbox's contract on the table, through the inbox and handler connections.
-func drillTable(ctx context.Context, table dbschema.Contract, env runconfig.Env) drill.Report {
+func drillTable(ctx context.Context, table dbschema.Contract, env runconfig.EnvConnections) drill.Report {
 	var options drill.Options
 	var err error
 	if options.Inbox, err = env.Database(); err == nil {

@@ -61,8 +61,7 @@ func (m *migrateFlags) run(command *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	env := databaseEnvironment(command, inbox)
-	announceFallback(command, env)
+	env := connectionsOf(command, inbox)
 	ctx, stop := untilSignal(command.Context())
 	defer stop()
 	table, err := runner.ResolveSchema(ctx, runconfig.Contract(&inbox.Spec), env)
@@ -89,7 +88,9 @@ func (m *migrateFlags) run(command *cobra.Command) error {
 }
 
 // runMigration applies the migration that config describes and prints the result.
-func runMigration(ctx context.Context, command *cobra.Command, env runconfig.Env, config runconfig.Config, format string) error {
+func runMigration(
+	ctx context.Context, command *cobra.Command, env runconfig.Connections, config runconfig.Config, format string,
+) error {
 	announce := func(step dbschema.Step) {
 		printNote(command.ErrOrStderr(), "Starting to %s.", display.OneLine(step.Description))
 	}

@@ -105,7 +105,8 @@ func TestJob_AppliesOnlyApprovedPlan(t *testing.T) {
 	spec := &must.Get(manifest.Read(writeManifest(t, ""))).Or(t)[0].Spec
 	spec.Database.Schema = "public"
 	finish(t, command(url, runconfig.ForMigrate(runconfig.Contract(spec), dbschema.Plan{}).Args()...), nil).must(t, exitFailure)
-	verdict := must.Get(runner.Plan(t.Context(), runconfig.Contract(spec), runconfig.Env{databaseURLVariable: url})).Or(t)
+	env := runconfig.Env{databaseURLVariable: url}.ForCLI(spec.Database)
+	verdict := must.Get(runner.Plan(t.Context(), runconfig.Contract(spec), env)).Or(t)
 	must.Equal(t, verdict.Met(), false, "table exists")
 	finish(t, command(url, runconfig.ForMigrate(runconfig.Contract(spec), verdict.Plan).Args()...), nil).must(t, exitDone, `"ready":true`)
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/pruner"
-	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/internal/run/runner"
 	"github.com/messaginginbox/operator/internal/standalone"
 )
@@ -71,7 +70,7 @@ func (p *pruneFlags) run(command *cobra.Command) error {
 		announceFallback(command, env)
 	}
 	plan := standalone.PlanPruning(command.Context(), inbox, env, p.dryRun)
-	report, err := p.prune(command, plan, env)
+	report, err := p.prune(command, plan)
 	scan := runner.ScanResult(report.Scan)
 	// The scan's errors come first, so that they decide the exit code.
 	err = errors.Join(scanError(scan), lateError(report.Scan), runner.PruneError(report, err))
@@ -114,7 +113,7 @@ func outcomeText(out stream, report pruner.Report) string {
 	}
 }
 
-func (p *pruneFlags) prune(command *cobra.Command, plan standalone.Pruning, env runconfig.Env) (pruner.Report, error) {
+func (p *pruneFlags) prune(command *cobra.Command, plan standalone.Pruning) (pruner.Report, error) {
 	for _, warning := range plan.Warnings {
 		printWarning(command.ErrOrStderr(), "%s", warning)
 	}
@@ -125,11 +124,11 @@ func (p *pruneFlags) prune(command *cobra.Command, plan standalone.Pruning, env 
 	ctx, stop := untilSignal(command.Context())
 	defer stop()
 	if p.quiet {
-		return plan.Execute(ctx, env, nil)
+		return plan.Execute(ctx, nil)
 	}
 	progress := runner.NewProgressPrinter(command.ErrOrStderr(), p.dryRun)
 	defer progress.Finish()
-	return plan.Execute(ctx, env, progress.Show)
+	return plan.Execute(ctx, progress.Show)
 }
 
 // withScanOutcome turns a Done report into a Failed one if its scan makes the command fail. A Job's

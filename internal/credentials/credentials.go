@@ -47,6 +47,13 @@ const (
 	maxCABundle = 256 << 10
 )
 
+// ErrUnsetCA is the error of Resolver.Read if the CLI was not given a CA bundle that the manifest
+// references. It fails a connection unless the URL verifies the server by itself.
+var ErrUnsetCA error = &errclass.Failure{
+	Class: errclass.WaitingOnUser, Reason: errclass.ReasonTLSFailed,
+	Message: "it is unset or empty, but the manifest has a caSecretRef: set it to the content of that CA bundle",
+}
+
 // Resolver builds the connections of one resource. Its errors are of type *errclass.Failure, and
 // name Secrets and keys but never their values.
 type Resolver struct {
@@ -76,7 +83,7 @@ func (r Resolver) Database(role *v1alpha1.SecretKeyReference) (*postgres.Config,
 	if values[KeyCertificate] != "" {
 		certificate = &v1alpha1.ClientCertificateReference{Name: role.Name}
 	}
-	access, err := r.access(r.Spec.CASecretRef, certificate)
+	access, err := r.access(r.Spec.CASecretRef, certificate, settings.VerifiesServer())
 	if err != nil {
 		return nil, err
 	}
@@ -190,10 +197,13 @@ func (r Resolver) connectQueue(queue Queue) (queuescan.Target, error) {
 	url := cmp.Or(strings.TrimSpace(first(values, secret.required)), queuescan.InboxDSN)
 	if queue.Type != redelivery.Doctrine {
 		target, urlErr := queuescan.NewRedisTarget(queue.Name, url, place)
-		target.Access, err = r.access(spec.CASecretRef, spec.ClientCertificateSecretRef)
+		if urlErr != nil {
+			return target, r.wrap(secret.name, urlErr)
+		}
+		target.Access, err = r.access(spec.CASecretRef, spec.ClientCertificateSecretRef, target.VerifiesRedisServer())
 		target.SentinelUsername = values[KeySentinelUsername]
 		target.SentinelPassword = values[KeySentinelPassword]
-		return target, cmp.Or(r.wrap(secret.name, urlErr), err)
+		return target, err
 	}
 	var config *postgres.Config
 	switch parsed := dsn.Parse(url); {
@@ -225,7 +235,7 @@ func (r Resolver) otherDatabase(url string, spec v1alpha1.QueueSpec) (*postgres.
 	if settings["sslrootcert"] == "" && settings["sslmode"] != "disable" {
 		ca = cmp.Or(ca, r.Spec.CASecretRef)
 	}
-	access, err := r.access(ca, spec.ClientCertificateSecretRef)
+	access, err := r.access(ca, spec.ClientCertificateSecretRef, settings.VerifiesServer())
 	if err != nil {
 		return nil, err
 	}
@@ -234,24 +244,40 @@ func (r Resolver) otherDatabase(url string, spec v1alpha1.QueueSpec) (*postgres.
 }
 
 // access loads a CA bundle and a client certificate. Both are optional.
-func (r Resolver) access(ca *v1alpha1.SecretKeyReference, client *v1alpha1.ClientCertificateReference) (queuescan.Access, error) {
-	access := queuescan.Access{Dialer: r.Dialer}
-	if ca != nil {
-		values, err := r.read(caKeys(ca))
-		if err != nil {
-			return access, err
-		}
-		key := cmp.Or(ca.Key, KeyCA)
-		if access.CA = tlscert.ParseCABundle([]byte(values[key])); access.CA == nil {
-			return access, r.wrap(ca.Name, invalid("%s contains no PEM certificate: store the CA bundle there", key))
-		}
+func (r Resolver) access(
+	ca *v1alpha1.SecretKeyReference, client *v1alpha1.ClientCertificateReference, urlVerifiesServer bool,
+) (queuescan.Access, error) {
+	bundle, err := r.caBundle(ca, urlVerifiesServer)
+	if err != nil {
+		return queuescan.Access{}, err
 	}
+	access := queuescan.Access{Dialer: r.Dialer, CA: bundle}
 	values, err := r.read(certificateKeys(client))
 	if err != nil || client == nil {
 		return access, err
 	}
 	access.Client, err = tlscert.ParseClientCertificate([]byte(values[KeyCertificate]), []byte(values[KeyPrivateKey]), r.Now)
 	return access, r.wrap(client.Name, err)
+}
+
+// caBundle loads a CA bundle. It returns nil if the connection needs none.
+func (r Resolver) caBundle(ca *v1alpha1.SecretKeyReference, urlVerifiesServer bool) (*tlscert.CABundle, error) {
+	values, err := r.read(caKeys(ca))
+	isUnset := errors.Is(err, ErrUnsetCA)
+	switch {
+	case ca == nil, isUnset && urlVerifiesServer:
+		return nil, nil
+	case isUnset:
+		return nil, r.wrap(ca.Name, err)
+	case err != nil:
+		return nil, err
+	}
+	key := cmp.Or(ca.Key, KeyCA)
+	bundle := tlscert.ParseCABundle([]byte(values[key]))
+	if bundle == nil {
+		return nil, r.wrap(ca.Name, invalid("%s contains no PEM certificate: store the CA bundle there", key))
+	}
+	return bundle, nil
 }
 
 // read returns the selected values without trailing newlines, which tools often add.

@@ -155,7 +155,7 @@ func classifyTLS(err error) (errclass.Failure, bool) {
 	var header tls.RecordHeaderError
 	switch {
 	case strings.Contains(err.Error(), "server refused TLS connection"):
-		message = "the server does not offer TLS, which the URL's sslmode requires: enable ssl on the server"
+		message = "the server does not offer TLS, which the URL or the manifest requires: enable ssl on the server"
 	case errors.As(err, &header), strings.Contains(err.Error(), "tls: "):
 		message = "the TLS handshake failed (" + display.Printable(rootCause(err)) +
 			"): check the TLS settings of the URL and the server"

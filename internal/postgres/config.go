@@ -198,6 +198,19 @@ func (s Settings) applyTLS(options Options) error {
 	return nil
 }
 
+// VerifiesServer reports whether the settings authenticate the server without any Options.
+func (s Settings) VerifiesServer() bool {
+	switch s["sslmode"] {
+	case "verify-full":
+		return true
+	case "require", "verify-ca":
+		// These modes ignore the host name, and anybody can get a certificate from the system's CAs.
+		return s["sslrootcert"] != ""
+	default:
+		return s["sslrootcert"] == "system" // implies verify-full
+	}
+}
+
 // defaultChannelBinding returns the channel_binding for a URL that sets none. Call it after applyTLS.
 //
 // If TLS is optional, an attacker can strip it, so binding protects nothing. A failed binding, as with

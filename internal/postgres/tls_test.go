@@ -48,3 +48,18 @@ func TestNewConfig_CertificatesRequireTLS(t *testing.T) {
 		}
 	}
 }
+
+func TestSettings_VerifiesServer(t *testing.T) {
+	for query, want := range map[string]bool{
+		"":                                     false,
+		"sslmode=require":                      false,
+		"sslmode=verify-ca":                    false,
+		"sslrootcert=ca.crt":                   false,
+		"sslmode=require&sslrootcert=ca.crt":   true,
+		"sslmode=verify-ca&sslrootcert=ca.crt": true,
+		"sslmode=verify-full":                  true,
+		"sslrootcert=system":                   true,
+	} {
+		must.Equal(t, must.Get(ParseURL("postgresql://app@db/shop?"+query)).Or(t).VerifiesServer(), want, query)
+	}
+}

@@ -29,7 +29,8 @@ type Pruning struct {
 	// NoRecords reports that the table was read before the run, and had no record of any transport.
 	NoRecords bool
 
-	notReady *metav1.Condition // Ready, unless it is True
+	notReady    *metav1.Condition // Ready, unless it is True
+	connections runconfig.Connections
 }
 
 // PlanPruning evaluates a manifest like Manifests, but leaves the scan of the queues to the run. A dry
@@ -41,7 +42,7 @@ func PlanPruning(ctx context.Context, inbox *v1alpha1.MessagingInbox, env runcon
 	}
 	o := gather(ctx, inbox, env, dryRun)
 	decision := evaluate(o)
-	plan := Pruning{Locks: o.Locks, NoRecords: o.Facts.Records.TableIsEmpty()}
+	plan := Pruning{Locks: o.Locks, NoRecords: o.Facts.Records.TableIsEmpty(), connections: env.ForCLI(inbox.Spec.Database)}
 	if decision.MayDelete || decision.MayRenew {
 		plan.Run = new(runconfig.ForPrune(decision))
 		plan.Run.Prune.DryRun = dryRun
@@ -77,11 +78,11 @@ func refusal(cause *metav1.Condition, dryRun bool) *pruner.Report {
 
 // Execute runs the plan. The report is valid even if the error is not nil. It is Done only if the
 // resource would be Ready, because nothing but the run monitors a manifest.
-func (p Pruning) Execute(ctx context.Context, env runconfig.Env, progress func(pruner.Progress)) (pruner.Report, error) {
+func (p Pruning) Execute(ctx context.Context, progress func(pruner.Progress)) (pruner.Report, error) {
 	if p.Run == nil {
 		return *p.Refusal, nil
 	}
-	report, err := runner.Prune(ctx, *p.Run, env, progress)
+	report, err := runner.Prune(ctx, *p.Run, p.connections, progress)
 	if report.Result != pruner.ResultDone {
 		return report, err
 	}

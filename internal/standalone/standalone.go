@@ -85,7 +85,7 @@ func gather(ctx context.Context, manifest *v1alpha1.MessagingInbox, env runconfi
 		return o
 	}
 	var connection *pgx.Conn
-	config, err := env.Database()
+	config, err := env.ForCLI(manifest.Spec.Database).Database()
 	if err == nil {
 		connection, err = config.Connect(ctx, inspectionLimits)
 	}
@@ -110,7 +110,8 @@ func scanQueues(ctx context.Context, decision *policy.Decision, env runconfig.En
 	config.Prune.RenewOnly = true
 	config.Prune.DryRun = true
 	config.Prune.MaxDuration.Duration = 2 * time.Second // It limits only the wait for a lock, not the scan.
-	report, _ := runner.Prune(ctx, config, env, nil)    // The report describes the error.
+	connections := env.ForCLI(decision.Spec.Database)
+	report, _ := runner.Prune(ctx, config, connections, nil) // The report describes the error.
 	if report.Result != pruner.ResultDone {
 		return &v1alpha1.ScanResult{Problem: report.Message}
 	}
@@ -123,7 +124,7 @@ func scanQueues(ctx context.Context, decision *policy.Decision, env runconfig.En
 func checkExternalQueues(ctx context.Context, decision *policy.Decision, env runconfig.Env) *v1alpha1.ScanResult {
 	config := runconfig.ForScan(&decision.Spec)
 	config.Prune.Queues = slices.DeleteFunc(config.Prune.Queues, func(q runconfig.Queue) bool { return q.Spec.SecretRef == nil })
-	targets, unresolved := runner.ScanTargets(config, env, postgres.Limits{})
+	targets, unresolved := runner.ScanTargets(config, env.ForCLI(decision.Spec.Database), postgres.Limits{})
 	_, scanErr := queuescan.Scan(ctx, targets, func(queuescan.Message) error { return nil })
 	if err := cmp.Or(unresolved, scanErr); err != nil {
 		return &v1alpha1.ScanResult{Problem: err.Error()}

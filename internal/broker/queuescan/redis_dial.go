@@ -47,12 +47,20 @@ func (t Target) usesRedisTLS() bool {
 	return hasTLSScheme || hasTLSOption
 }
 
+// VerifiesRedisServer reports whether the DSN authenticates the server without a CA bundle.
+func (t Target) VerifiesRedisServer() bool {
+	return t.usesRedisTLS() && t.hasTLSCheck("verify_peer") && t.hasTLSCheck("verify_peer_name")
+}
+
+func (t Target) hasTLSCheck(option string) bool {
+	return dsn.IsTrue(cmp.Or(t.dsn.Option("ssl", option), "1"))
+}
+
 // redisTLSConfig applies PHP's SSL context options peer_name, verify_peer and verify_peer_name. If
 // the target has a CA bundle, the certificate chain is verified even if verify_peer is off.
 func (t Target) redisTLSConfig(host string) *tls.Config {
-	isOn := func(name string) bool { return dsn.IsTrue(cmp.Or(t.dsn.Option("ssl", name), "1")) }
-	checkCA := t.CA != nil || isOn("verify_peer")
-	checkName := isOn("verify_peer_name")
+	checkCA := t.CA != nil || t.hasTLSCheck("verify_peer")
+	checkName := t.hasTLSCheck("verify_peer_name")
 	config := t.tlsConfig()
 	config.ServerName = cmp.Or(t.dsn.Option("ssl", "peer_name"), host)
 	if checkCA && checkName {

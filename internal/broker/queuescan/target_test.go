@@ -39,6 +39,17 @@ func TestTarget_Keyspace(t *testing.T) {
 	}
 }
 
+func TestTarget_VerifiesRedisServer(t *testing.T) {
+	for url, want := range map[string]bool{
+		"rediss://cache":                         true,
+		"redis://cache":                          false,
+		"rediss://cache?ssl[verify_peer]=0":      false,
+		"rediss://cache?ssl[verify_peer_name]=0": false,
+	} {
+		must.Equal(t, must.Get(NewRedisTarget("failed", url, Place{})).Or(t).VerifiesRedisServer(), want, url)
+	}
+}
+
 // dsnForms combines each scheme with each way to write an address and to place a PASSWORD.
 func dsnForms(schemes ...string) []string {
 	var forms []string

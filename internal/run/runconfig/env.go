@@ -36,7 +36,7 @@ const ApplicationURLVariable = "DATABASE_URL"
 // HandlerURLPrefix is followed by 0, 1 and so on to name the URLs of the handlers' connections.
 const HandlerURLPrefix = "INBOX_HANDLER_URL_"
 
-// Env provides Connections from environment variables. Its errors name variables, never their values.
+// Env holds environment variables by name.
 type Env map[string]string
 
 // ProcessEnv returns the environment of this process.
@@ -71,22 +71,34 @@ func AllowsFallback(spec *v1alpha1.MessagingInboxSpec) bool {
 	return key == "" || key == ApplicationURLVariable
 }
 
+// EnvConnections provides Connections from an Env. Its errors name variables, never their values.
+type EnvConnections struct {
+	env      Env
+	declared v1alpha1.DatabaseSpec
+}
+
+// ForCLI returns the connections of a command. They obey the sslMode and caSecretRef of declared, which is
+// the zero value without a manifest.
+func (e Env) ForCLI(declared v1alpha1.DatabaseSpec) EnvConnections {
+	return EnvConnections{env: e, declared: declared}
+}
+
 // Database returns the connection settings of the inbox's database.
-func (e Env) Database() (*postgres.Config, error) {
-	return e.resolver().Database(nil)
+func (c EnvConnections) Database() (*postgres.Config, error) {
+	return c.resolver().Database(nil)
 }
 
 // Handlers returns the connection settings of the handlers. A gap in the numbering is an error,
 // because a drill would otherwise skip a connection silently.
-func (e Env) Handlers() ([]*postgres.Config, error) {
-	unused := maps.Clone(e)
+func (c EnvConnections) Handlers() ([]*postgres.Config, error) {
+	unused := maps.Clone(c.env)
 	var handlers []*postgres.Config
 	for {
 		variable := HandlerURLPrefix + strconv.Itoa(len(handlers))
-		if _, set := e[variable]; !set {
+		if _, set := c.env[variable]; !set {
 			break
 		}
-		handler, err := e.resolver().Database(&v1alpha1.SecretKeyReference{Name: variable})
+		handler, err := c.resolver().Database(&v1alpha1.SecretKeyReference{Name: variable})
 		if err != nil {
 			return nil, err
 		}
@@ -103,23 +115,24 @@ func (e Env) Handlers() ([]*postgres.Config, error) {
 }
 
 // Target resolves a queue and its credentials.
-func (e Env) Target(queue Queue, inboxSchema string) (queuescan.Target, error) {
+func (c EnvConnections) Target(queue Queue, inboxSchema string) (queuescan.Target, error) {
 	spec := &queue.Spec
 	if spec.SecretRef != nil {
 		spec.SecretRef = &v1alpha1.SecretKeyReference{Name: queue.EnvPrefix + URLSuffix}
 	}
-	spec.CASecretRef, spec.ClientCertificateSecretRef = e.certificates(queue.EnvPrefix)
-	return e.resolver().Target(queue.Queue, inboxSchema)
+	spec.CASecretRef, spec.ClientCertificateSecretRef = c.env.certificates(queue.EnvPrefix, spec.CASecretRef != nil)
+	return c.resolver().Target(queue.Queue, inboxSchema)
 }
 
 // resolver treats each variable as a Secret of the same name.
-func (e Env) resolver() credentials.Resolver {
+func (c EnvConnections) resolver() credentials.Resolver {
 	spec := v1alpha1.DatabaseSpec{SecretRef: v1alpha1.SecretKeyReference{Name: DatabasePrefix + URLSuffix}}
-	if e.FallsBack() {
+	if c.env.FallsBack() {
 		spec.SecretRef.Name = ApplicationURLVariable
 	}
-	spec.CASecretRef, spec.ClientCertificateSecretRef = e.certificates(DatabasePrefix)
-	return credentials.Resolver{Spec: spec, Read: e.read, Describe: describeVariable, Now: time.Now()}
+	spec.SSLMode = c.declared.SSLMode
+	spec.CASecretRef, spec.ClientCertificateSecretRef = c.env.certificates(DatabasePrefix, c.declared.CASecretRef != nil)
+	return credentials.Resolver{Spec: spec, Read: c.env.read, Describe: describeVariable, Now: time.Now()}
 }
 
 func describeVariable(variable string) string {
@@ -130,8 +143,8 @@ func describeVariable(variable string) string {
 	return "environment variable " + variable
 }
 
-func (e Env) certificates(prefix string) (ca *v1alpha1.SecretKeyReference, client *v1alpha1.ClientCertificateReference) {
-	if e[prefix+CASuffix] != "" {
+func (e Env) certificates(prefix string, declaresCA bool) (ca *v1alpha1.SecretKeyReference, client *v1alpha1.ClientCertificateReference) {
+	if declaresCA || e[prefix+CASuffix] != "" {
 		ca = &v1alpha1.SecretKeyReference{Name: prefix + CASuffix}
 	}
 	if e[prefix+CertificateSuffix]+e[prefix+KeySuffix] != "" {
@@ -146,6 +159,9 @@ func (e Env) read(variable string) (map[string][]byte, error) {
 	}
 	value := []byte(e[variable])
 	prefix := strings.TrimSuffix(variable, URLSuffix)
+	if len(value) == 0 && strings.HasSuffix(variable, CASuffix) {
+		return nil, credentials.ErrUnsetCA
+	}
 	if len(value) == 0 {
 		return nil, e.missingURL(variable)
 	}

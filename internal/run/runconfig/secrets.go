@@ -27,7 +27,8 @@ type Connections interface {
 // Connections reads the Secrets that are mounted in dir, or the environment if c references none.
 func (c Config) Connections(dir string) Connections {
 	if c.Database == nil {
-		return ProcessEnv().WithoutFallback() // A webhook may have injected an unrelated DATABASE_URL.
+		// A webhook may have injected an unrelated DATABASE_URL.
+		return EnvConnections{env: ProcessEnv().WithoutFallback()}
 	}
 	keys := c.SecretKeys()
 	read := func(secret string) (map[string][]byte, error) {

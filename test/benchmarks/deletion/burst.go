@@ -112,7 +112,7 @@ func (b *benchmark) play(ctx context.Context, t *trial) error {
 	t.latencies, err = b.latencyDuring(ctx, handle, func() error {
 		for hour := range t.hours {
 			started := time.Now()
-			if hourErr := t.passHour(ctx, conn, *plan.Run, env); hourErr != nil {
+			if hourErr := t.passHour(ctx, conn, *plan.Run, env.ForCLI(inboxes[0].Spec.Database)); hourErr != nil {
 				return hourErr
 			}
 			if hourErr := sleep(ctx, max(shortestHour, t.hours[hour])-time.Since(started)); hourErr != nil {
@@ -158,7 +158,7 @@ func (b *benchmark) burstTable(ctx context.Context, t *trial) (*pgx.Conn, error)
 }
 
 // passHour advances the clock and executes a run. Then it stands in for autovacuum, whose timer is real.
-func (t *trial) passHour(ctx context.Context, conn *pgx.Conn, config runconfig.Config, env runconfig.Env) error {
+func (t *trial) passHour(ctx context.Context, conn *pgx.Conn, config runconfig.Config, env runconfig.Connections) error {
 	t.behind.Add(-int64(time.Hour))
 	if _, err := conn.Exec(ctx, t.clockSQL()); err != nil {
 		return err
