@@ -58,7 +58,7 @@ func TestCommands_RefuseClearTextIfManifestRequiresTLS(t *testing.T) {
 
 func TestCommands_ObeyTLSFieldsOfManifest(t *testing.T) {
 	t.Parallel()
-	server := pgtest.Run(t, pgtest.Options{TLS: true})
+	server := pgtest.Run(t, pgtest.Options{TLS: true, ListenAddress: "0.0.0.0"})
 	ca := "INBOX_DATABASE_CA=" + string(server.CAPEM())
 	clearText := withoutQuery(newApplication(t))
 	// The URL has sslmode=verify-full and sslrootcert.
@@ -70,6 +70,16 @@ func TestCommands_ObeyTLSFieldsOfManifest(t *testing.T) {
 		runManifest(t, "prune -q", path, withoutQuery(url)).must(t, exitFailure, "INBOX_DATABASE_CA: it is unset")
 		runManifest(t, "prune -q", path, withoutQuery(url), ca).must(t, exitDone)
 		runManifest(t, "prune -q", path, url).must(t, exitDone)
+	})
+	t.Run("the certificate lacks the IP address", func(t *testing.T) {
+		url := strings.Replace(withoutQuery(newURL(t)), "127.0.0.1", "127.0.0.2", 1)
+		path := writeTLSManifest(t, "caSecretRef: {name: ca}, sslMode: verify-full", withFailureQueue(inInboxDatabase))
+		runManifest(t, "prune -q", path, url, ca).must(t, exitFailure, "caSecretRef with sslMode: require")
+
+		path = writeTLSManifest(t, "caSecretRef: {name: ca}, sslMode: require", withFailureQueue(inInboxDatabase))
+		runManifest(t, "prune -q", path, url, ca).must(t, exitDone)
+		otherCA := "INBOX_DATABASE_CA=" + string(certificates.New(t).PEM)
+		runManifest(t, "prune -q", path, url, otherCA).must(t, exitFailure, "untrusted CA")
 	})
 	t.Run("sslMode applies to handlers, but not to another database", func(t *testing.T) {
 		url := newURL(t)

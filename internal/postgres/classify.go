@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -149,6 +150,10 @@ func classify(err error) errclass.Failure {
 
 func classifyTLS(err error) (errclass.Failure, bool) {
 	message, found := tlscert.DescribeError(err, "")
+	if errors.As(err, new(x509.HostnameError)) {
+		message += ". If its CA signs only this server, as on Cloud SQL, use caSecretRef with sslMode: require instead, " +
+			"and at most sslmode=verify-ca in the URL"
+	}
 	if found {
 		return waitingOnUser(errclass.ReasonTLSFailed, message), true
 	}
