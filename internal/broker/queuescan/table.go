@@ -252,9 +252,10 @@ func lockTable(ctx context.Context, tx pgx.Tx, target Target) (string, error) {
 	var subscribed bool
 	if err = tx.QueryRow(ctx, selectIsSubscribed, table).Scan(&subscribed); err == nil && subscribed {
 		err = &errclass.Failure{
-			Class:   errclass.WaitingOnUser,
-			Reason:  errclass.ReasonSchemaMismatch,
-			Message: table + " is filled by a subscription and may lack messages: point the URL at the publisher",
+			Class:  errclass.WaitingOnUser,
+			Reason: errclass.ReasonSchemaMismatch,
+			Message: table + " is filled by a subscription and may lack messages: point the URL at the publisher, " +
+				"or drop the subscription if the workers now use this database",
 		}
 	}
 	return table, err

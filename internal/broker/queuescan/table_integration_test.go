@@ -64,7 +64,7 @@ func TestScan_ReadsAndReportsPartlyVisibleTable(t *testing.T) {
 		"subscription": {
 			`GRANT SELECT ON messenger_messages TO {role};
 			INSERT INTO pg_subscription_rel VALUES (1, 'messenger_messages'::regclass, 'r', NULL)`,
-			"is filled by a subscription",
+			"is filled by a subscription and may lack messages: point the URL at the publisher, or drop the subscription",
 		},
 		"column privileges": {
 			`GRANT SELECT (id, headers, body, queue_name, created_at) ON messenger_messages TO {role}`, "",
