@@ -49,7 +49,7 @@ func (p Policy) UnreachableAdvice(host, general string) string {
 	address, err := netip.ParseAddr(host)
 	isLoopback := err == nil && address.IsLoopback()
 	switch {
-	case len(p.Search) == 0:
+	case len(p.Search) == 0, host == "":
 		return general
 	case isLoopback, host == "localhost":
 		return "the operator connects from its own pods, which lack the application's sidecars: " +

@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
@@ -60,36 +61,38 @@ func Classify(err error) errclass.Failure {
 	case errors.As(err, &connectErr):
 		return withTarget(classifyConnect(connectErr), connectErr.config.String())
 	case errors.As(err, &driver):
-		return withTarget(classifyLogin(err), targetOf(driver.Config))
+		return withTarget(classifyLogin(err, attempt{}), targetOf(driver.Config))
 	case errors.As(err, &query):
-		return withTarget(classify(query.cause), query.config.String())
+		return withTarget(classifyQuery(query.cause), query.config.String())
 	default:
-		return classify(err)
+		return classifyQuery(err)
 	}
 }
 
 // unexpandedVariable matches ${NAME}, ${NAME:-default}, $(NAME), and $SOME_NAME if it is the whole text.
 var unexpandedVariable = regexp.MustCompile(`\$\{\w+[^}]*\}|\$\(\w+\)|^\$[A-Z]+_[A-Z0-9_]+$`)
 
-// classifyConnect is classifyLogin, but adds what the configuration shows: an expired connection timeout,
-// advice for the host, a missing password, and a part of the URL that looks like a variable. The message
+// attempt holds the facts about a login that its error message depends on. It is the zero value for a
+// query, and for a connection that the driver opened by itself.
+type attempt struct {
+	Options
+	host          string
+	timeout       time.Duration // zero if the caller stopped waiting first
+	lacksPassword bool
+}
+
+// classifyCause classifies a failed connection without regard to the names of its user and database.
+func (e *ConnectError) classifyCause() errclass.Failure {
+	settings := e.config.settings
+	return classifyLogin(e.cause, attempt{
+		Options: e.config.options, host: settings["host"], timeout: e.timeout, lacksPassword: settings["password"] == "",
+	})
+}
+
+// classifyConnect is classifyCause, but points out a part of the URL that looks like a variable. The message
 // omits the variable's name, which can be part of the password.
 func classifyConnect(err *ConnectError) errclass.Failure {
-	failure := classifyLogin(err.cause)
-	if err.timeout > 0 && strings.HasPrefix(failure.Message, noAnswer) {
-		failure.Message = fmt.Sprintf("%s (the connection timeout is %s): %s", noAnswer, display.Duration(err.timeout), noAnswerAdvice)
-	}
-	for _, advice := range []string{noAnswerAdvice, noConnectionAdvice} {
-		if fact, found := strings.CutSuffix(failure.Message, advice); found {
-			failure.Message = fact + egress.Current().UnreachableAdvice(err.config.settings["host"], advice)
-		}
-	}
-	// Only the server knows whether the role needs a password, so a missing one is no error before the login.
-	sqlStateSuffix, isWrongPassword := strings.CutPrefix(failure.Message, states["28P01"].Message)
-	if isWrongPassword && err.config.settings["password"] == "" {
-		place := cmp.Or(err.config.options.PasswordPlace, "the URL")
-		failure.Message = "the server requires a password, but no password was found: put it in " + place + sqlStateSuffix
-	}
+	failure := err.classifyCause()
 	isRejected := failure.Reason == errclass.ReasonAuthenticationFailed
 	hasVariable := func(setting string) bool { return unexpandedVariable.MatchString(err.config.settings[setting]) }
 	inRejectedPassword := isRejected && hasVariable("password")
@@ -116,10 +119,31 @@ func terminal(reason, message string) errclass.Failure {
 	return errclass.Failure{Class: errclass.Terminal, Reason: reason, Message: message}
 }
 
-// unexpected is the message prefix for unrecognized errors.
-const unexpected = "unexpected error: "
+// classifyLogin classifies a connection error. It quotes neither the server nor an unrecognized error of
+// the driver, because both could echo the credentials.
+func classifyLogin(err error, a attempt) errclass.Failure {
+	server, fromServer := errors.AsType[*pgconn.PgError](err)
+	if !fromServer {
+		return classify(err, a, "the login failed: check the URL's authentication settings and the server's log")
+	}
+	failure := lookupState(server)
+	// Only the server knows whether the role needs a password, so a missing one is no error before the login.
+	if failure == states["28P01"] && a.lacksPassword {
+		failure.Message = "the server requires a password, but no password was found: put it in " +
+			cmp.Or(a.PasswordPlace, "the URL")
+	}
+	if isState(server.Code) {
+		failure.Message += " (SQLSTATE " + server.Code + ")"
+	}
+	return failure
+}
 
-func classify(err error) errclass.Failure {
+func classifyQuery(err error) errclass.Failure {
+	return classify(err, attempt{}, display.Printable(err.Error()))
+}
+
+// classify classifies any error. unrecognized describes the error if its kind is unknown.
+func classify(err error, a attempt, unrecognized string) errclass.Failure {
 	var (
 		known  *errclass.Failure
 		server *pgconn.PgError
@@ -145,7 +169,7 @@ func classify(err error) errclass.Failure {
 	if failure, found := classifyTLS(err); found {
 		return failure
 	}
-	return classifyNetwork(err)
+	return classifyNetwork(err, a, unrecognized)
 }
 
 func classifyTLS(err error) (errclass.Failure, bool) {
@@ -170,14 +194,7 @@ func classifyTLS(err error) (errclass.Failure, bool) {
 	return waitingOnUser(errclass.ReasonTLSFailed, message), true
 }
 
-// The parts of the messages for a timeout and for a failed connection.
-const (
-	noAnswer           = "no answer in time"
-	noAnswerAdvice     = "check the host, port, server load, and any firewall or pooler"
-	noConnectionAdvice = "check the host, port and any firewall, and that the server is running"
-)
-
-func classifyNetwork(err error) errclass.Failure {
+func classifyNetwork(err error, a attempt, unrecognized string) errclass.Failure {
 	var (
 		name    *net.DNSError
 		network net.Error
@@ -190,14 +207,20 @@ func classifyNetwork(err error) errclass.Failure {
 	case errors.Is(err, context.Canceled):
 		return transient(errclass.ReasonUnexpectedError, "the operation was canceled and can be retried")
 	case timedOut(err):
-		return unreachable(noAnswer + ": " + noAnswerAdvice)
+		fact := "no answer in time"
+		if a.timeout > 0 {
+			fact += " (the connection timeout is " + display.Duration(a.timeout) + ")"
+		}
+		return unreachable(fact + ": " +
+			egress.Current().UnreachableAdvice(a.host, "check the host, port, server load, and any firewall or pooler"))
 	case errors.As(err, &network):
-		return unreachable("cannot reach the server (" + display.Printable(rootCause(err)) + "): " + noConnectionAdvice)
+		return unreachable("cannot reach the server (" + display.Printable(rootCause(err)) + "): " +
+			egress.Current().UnreachableAdvice(a.host, "check the host, port and any firewall, and that the server is running"))
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, net.ErrClosed),
 		errors.Is(err, pgconn.ErrConnClosed):
 		return unreachable("the connection was lost: if this persists, check the logs of the server and any proxy")
 	default:
-		return transient(errclass.ReasonUnexpectedError, unexpected+display.Printable(err.Error()))
+		return transient(errclass.ReasonUnexpectedError, "unexpected error: "+unrecognized)
 	}
 }
 

@@ -1,7 +1,6 @@
 package postgres
 
 import (
-	"errors"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -11,7 +10,6 @@ import (
 
 	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/egress"
-	"github.com/messaginginbox/operator/internal/errclass"
 )
 
 // maxIdentifier is the maximum length of a PostgreSQL identifier, in bytes.
@@ -106,22 +104,4 @@ func knownPhrases(e *pgconn.PgError) string {
 func isState(code string) bool {
 	const alphabet = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 	return len(code) == 5 && strings.Trim(code, alphabet) == ""
-}
-
-// classifyLogin classifies a connection error. It omits the server's message, which could echo the
-// credentials.
-func classifyLogin(err error) errclass.Failure {
-	var server *pgconn.PgError
-	failure := classify(err)
-	switch {
-	case errors.As(err, &server):
-		failure = lookupState(server)
-		if isState(server.Code) {
-			failure.Message += " (SQLSTATE " + server.Code + ")"
-		}
-	case strings.HasPrefix(failure.Message, unexpected):
-		// The driver's errors can quote the server's response.
-		failure.Message = unexpected + "the login failed: check the URL's authentication settings and the server's log"
-	}
-	return failure
 }
