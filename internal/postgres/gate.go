@@ -79,7 +79,7 @@ func (g *Gate) backoffError(c *Config) error {
 		return nil
 	}
 	// Reuse the cause, but name this caller's target: the outage may be another tenant's.
-	return &ConnectError{config: c, cause: cause, timeout: c.ConnectTimeout(g.limits)}
+	return &ConnectError{config: c, cause: cause}
 }
 
 // RetryAfter returns the remaining backoff of c, or 0 if Open would connect. The backoff starts at

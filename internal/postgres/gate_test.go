@@ -2,7 +2,6 @@ package postgres
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -131,7 +130,7 @@ func TestGate_DoesNotDialServerThatFailedDuringWait(t *testing.T) {
 		failDial(g.outages, c)
 		releaseFirst()
 		releaseSecond()
-		must.Equal(t, errors.Is(<-result, context.DeadlineExceeded), true, "repeats the remembered timeout")
+		must.Fail(t, <-result, "no answer in time") // A new dial would be refused.
 		must.Equal(t, len(g.semaphores), 0, "semaphores in use")
 	})
 }

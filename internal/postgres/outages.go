@@ -28,7 +28,9 @@ type outages struct {
 }
 
 type outage struct {
-	cause   error
+	// cause is shown to every tenant of the server, so it names no user or database. The driver's error
+	// would also keep the whole configuration in memory, with its CA bundle.
+	cause   errclass.Failure
 	backoff time.Duration
 	retryAt time.Time
 }
@@ -48,7 +50,7 @@ func (o *outages) find(c *Config) (remaining time.Duration, cause error) {
 	now := o.clock()
 	for _, key := range []string{serverKey(c), c.Fingerprint()} {
 		if known := o.byKey[key]; known.retryAt.After(now) {
-			return known.retryAt.Sub(now), known.cause
+			return known.retryAt.Sub(now), &known.cause
 		}
 	}
 	return 0, nil
@@ -71,13 +73,13 @@ func (o *outages) record(c *Config, err error) {
 	case !failed || Classify(failure).Reason != errclass.ReasonUnreachable:
 		o.forget(c)
 	case failure.dialed:
-		o.backOff(c.Fingerprint(), failure.cause)
+		o.backOff(c.Fingerprint(), failure.classifyCause())
 	default:
-		o.backOff(serverKey(c), failure.cause)
+		o.backOff(serverKey(c), failure.classifyCause())
 	}
 }
 
-func (o *outages) backOff(key string, cause error) {
+func (o *outages) backOff(key string, cause errclass.Failure) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	now := o.clock()

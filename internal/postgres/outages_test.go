@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -49,4 +50,17 @@ func TestOutages_DropTargetsThatAreNotRetried(t *testing.T) {
 		failDial(o, configOf(t, "pg/shop"))
 		must.Equal(t, len(o.byKey), 1, "outages")
 	})
+}
+
+func TestOutages_ShowEachTenantOnlyItsOwnNames(t *testing.T) {
+	alice := must.Get(Parse("postgresql://alice:p@pg/${PAYROLL}")).Or(t)
+	bob := must.Get(Parse("postgresql://bob:p@pg/shop")).Or(t)
+	g := NewGate(Limits{}, func() time.Time { return time.Unix(0, 0) })
+	first := &ConnectError{config: alice, cause: context.DeadlineExceeded, timeout: 5 * time.Second}
+	g.outages.record(alice, first)
+
+	must.Equal(t, Classify(g.backoffError(alice)), Classify(first), "the first tenant's failure during the backoff")
+	must.Equal(t, g.backoffError(bob).Error(), "pg:5432/shop as bob: no answer in time (the connection timeout is 5s): "+
+		"check the host, port, server load, and any firewall or pooler")
+	must.Equal(t, errors.Is(g.backoffError(bob), first.cause), false, "the original error is kept")
 }
