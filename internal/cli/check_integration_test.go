@@ -49,7 +49,7 @@ func TestCheck_UsesCAFromEnvironment(t *testing.T) {
 func TestCheck_NamesVariableOfMissingCA(t *testing.T) {
 	t.Parallel()
 	target, _, _ := strings.Cut(pgtest.Run(t, pgtest.Options{TLS: true}).NewDatabase(t), "?")
-	runCheck(t, target+"?sslmode=verify-full").must(t, exitFailure, "_CA")
+	runCheck(t, target+"?sslmode=verify-full").must(t, exitFailure, "INBOX_DATABASE_CA")
 }
 
 // runCheck runs inbox check against the database.

@@ -15,7 +15,6 @@ import (
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/internal/run/runner"
 	"github.com/messaginginbox/operator/internal/symfony/messenger"
-	"github.com/messaginginbox/operator/internal/tlscert"
 )
 
 // Exit codes of the commands.
@@ -30,7 +29,6 @@ const (
 // binary name, as in os.Args. The help also lists others, the commands that the caller runs itself.
 func Main(arguments []string, others ...*cobra.Command) int {
 	postgres.ShowRowData()
-	tlscert.NameVariables()
 	invocation := Invocation{Arguments: arguments, Env: runconfig.ProcessEnv(), Stdout: os.Stdout, Stderr: os.Stderr}
 	return invocation.Run(context.Background(), others...)
 }
@@ -45,7 +43,7 @@ type Invocation struct {
 }
 
 // Run executes the command, prints any error and returns the exit code. Unlike Main, it does not call
-// postgres.ShowRowData or tlscert.NameVariables, which affect the whole process.
+// postgres.ShowRowData, which affects the whole process.
 func (i Invocation) Run(ctx context.Context, others ...*cobra.Command) int {
 	root := NewCommand(i.Arguments)
 	root.AddCommand(others...)

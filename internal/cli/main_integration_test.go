@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/messaginginbox/operator/internal/postgres"
-	"github.com/messaginginbox/operator/internal/tlscert"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
@@ -15,7 +14,6 @@ func init() {
 		return func() int {
 			// Commands that run in this process must word their errors as Main does.
 			postgres.ShowRowData()
-			tlscert.NameVariables()
 			defer stopAPIServer()
 			return pgtest.Main(m, pgtest.Options{})
 		}

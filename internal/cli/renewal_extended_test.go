@@ -38,9 +38,9 @@ func TestPrune_UsesCredentialsOfEachQueue(t *testing.T) {
 		override, problem string
 	}{
 		"database":                     {inOtherDatabase, tableEnv, "", ""},
-		"database without CA":          {inOtherDatabase, tableEnv, "_CA=", "untrusted CA"},
+		"database without CA":          {inOtherDatabase, tableEnv, "_CA=", "untrusted CA: reference its CA in " + prefix + "_CA"},
 		"redis":                        {inRedis, streamEnv, "", ""},
-		"redis without CA":             {inRedis, streamEnv, "_CA=", "untrusted CA"},
+		"redis without CA":             {inRedis, streamEnv, "_CA=", "untrusted CA: reference its CA in " + prefix + "_CA"},
 		"redis with invalid CA":        {inRedis, streamEnv, "_CA=none", prefix + "_CA"},
 		"redis without key":            {inRedis, streamEnv, "_KEY=", prefix + "_KEY"},
 		"sentinel":                     {inRedis, sentinelEnv, "_SENTINEL_PASSWORD=opensesame", ""},

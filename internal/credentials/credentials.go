@@ -62,6 +62,8 @@ type Resolver struct {
 	Read func(name string) (map[string][]byte, error)
 	// Describe returns how error messages refer to a Secret. If nil, they say "Secret NAME".
 	Describe func(name string) string
+	// DatabaseVariables and QueueVariables are named in errors about certificates.
+	DatabaseVariables, QueueVariables tlscert.Variables
 	// Dialer resolves host names in the resource's namespace.
 	Dialer egress.Dialer
 	// Now is the time at which client certificates must be valid.
@@ -87,7 +89,9 @@ func (r Resolver) Database(role *v1alpha1.SecretKeyReference) (*postgres.Config,
 	if err != nil {
 		return nil, err
 	}
-	options := postgres.Options{Dialer: r.Dialer, MinSSLMode: r.Spec.SSLMode, CA: access.CA, Client: access.Client}
+	options := postgres.Options{
+		Dialer: r.Dialer, MinSSLMode: r.Spec.SSLMode, CA: access.CA, Client: access.Client, Variables: r.DatabaseVariables,
+	}
 	if urlOf(values, role.Key) == "" {
 		options.PasswordPlace = `the key "password" of Secret ` + role.Name
 	}
@@ -201,6 +205,7 @@ func (r Resolver) connectQueue(queue Queue) (queuescan.Target, error) {
 			return target, r.wrap(secret.name, urlErr)
 		}
 		target.Access, err = r.access(spec.CASecretRef, spec.ClientCertificateSecretRef, target.VerifiesRedisServer())
+		target.Variables = r.QueueVariables
 		target.SentinelUsername = values[KeySentinelUsername]
 		target.SentinelPassword = values[KeySentinelPassword]
 		return target, err
@@ -239,7 +244,8 @@ func (r Resolver) otherDatabase(url string, spec v1alpha1.QueueSpec) (*postgres.
 	if err != nil {
 		return nil, err
 	}
-	config, err := postgres.NewConfig(settings, postgres.Options{Dialer: r.Dialer, CA: access.CA, Client: access.Client})
+	options := postgres.Options{Dialer: r.Dialer, CA: access.CA, Client: access.Client, Variables: r.QueueVariables}
+	config, err := postgres.NewConfig(settings, options)
 	return config, r.wrap(spec.SecretRef.Name, err)
 }
 

@@ -166,14 +166,14 @@ func classify(err error, a attempt, unrecognized string) errclass.Failure {
 		return waitingOnUser(errclass.ReasonReadOnly, "no host in the URL satisfies target_session_attrs: "+
 			"check the hosts, or wait for the failover to end")
 	}
-	if failure, found := classifyTLS(err); found {
+	if failure, found := classifyTLS(err, a.Variables); found {
 		return failure
 	}
 	return classifyNetwork(err, a, unrecognized)
 }
 
-func classifyTLS(err error) (errclass.Failure, bool) {
-	message, found := tlscert.DescribeError(err, "")
+func classifyTLS(err error, variables tlscert.Variables) (errclass.Failure, bool) {
+	message, found := tlscert.DescribeError(err, variables, "")
 	if errors.As(err, new(x509.HostnameError)) {
 		message += ". If its CA signs only this server, as on Cloud SQL, use caSecretRef with sslMode: require instead, " +
 			"and at most sslmode=verify-ca in the URL"

@@ -4,6 +4,7 @@ package tlscert
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
@@ -13,7 +14,6 @@ import (
 	"regexp"
 	"runtime"
 	"sync"
-	"sync/atomic"
 	"time"
 	"weak"
 
@@ -110,25 +110,17 @@ func describeExpiry(certificate *x509.Certificate) string {
 // with the right name but a different key.
 var certificateAlert = regexp.MustCompile(`remote error: tls: ([a-z ]*certificate[a-z ]*|error decrypting message)`)
 
-var nameVariables atomic.Bool
-
-// NameVariables makes this process's errors name the CLI's environment variables instead of spec fields.
-func NameVariables() { nameVariables.Store(true) }
-
-// settingNames returns where the user provides a CA and a client certificate.
-func settingNames(prefix string) (ca, client string) {
-	if nameVariables.Load() {
-		return "the connection's _CA variable", "the connection's _CERTIFICATE and _KEY variables"
-	}
-	return prefix + "caSecretRef", prefix + "clientCertificateSecretRef"
-}
+// Variables names the environment variables from which a connection takes its CA bundle and its client
+// certificate. It is the zero value if they come from Secrets.
+type Variables struct{ CA, Client string }
 
 // DescribeError describes an error about the server's or the client's certificate, if err is
-// one. prefix precedes the names of spec fields. Unlike the errors of crypto/x509, the message
-// contains neither the current time nor names that the server chose.
-func DescribeError(err error, prefix string) (message string, found bool) {
+// one. The message names the variables, or else the spec's fields with fieldPrefix. Unlike the errors
+// of crypto/x509, it contains neither the current time nor names that the server chose.
+func DescribeError(err error, variables Variables, fieldPrefix string) (message string, found bool) {
 	var rejected x509.CertificateInvalidError
-	ca, client := settingNames(prefix)
+	ca := cmp.Or(variables.CA, fieldPrefix+"caSecretRef")
+	client := cmp.Or(variables.Client, fieldPrefix+"clientCertificateSecretRef")
 	switch alert := certificateAlert.FindStringSubmatch(err.Error()); {
 	case errors.As(err, new(x509.UnknownAuthorityError)):
 		message = "the server's certificate is signed by an untrusted CA: " +

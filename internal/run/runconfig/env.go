@@ -14,6 +14,7 @@ import (
 	"github.com/messaginginbox/operator/internal/credentials"
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/tlscert"
 )
 
 // The name of an environment variable is the prefix of a connection followed by a suffix. Each
@@ -121,7 +122,9 @@ func (c EnvConnections) Target(queue Queue, inboxSchema string) (queuescan.Targe
 		spec.SecretRef = &v1alpha1.SecretKeyReference{Name: queue.EnvPrefix + URLSuffix}
 	}
 	spec.CASecretRef, spec.ClientCertificateSecretRef = c.env.certificates(queue.EnvPrefix, spec.CASecretRef != nil)
-	return c.resolver().Target(queue.Queue, inboxSchema)
+	resolver := c.resolver()
+	resolver.QueueVariables = tlsVariables(queue.EnvPrefix)
+	return resolver.Target(queue.Queue, inboxSchema)
 }
 
 // resolver treats each variable as a Secret of the same name.
@@ -132,7 +135,14 @@ func (c EnvConnections) resolver() credentials.Resolver {
 	}
 	spec.SSLMode = c.declared.SSLMode
 	spec.CASecretRef, spec.ClientCertificateSecretRef = c.env.certificates(DatabasePrefix, c.declared.CASecretRef != nil)
-	return credentials.Resolver{Spec: spec, Read: c.env.read, Describe: describeVariable, Now: time.Now()}
+	return credentials.Resolver{
+		Spec: spec, Read: c.env.read, Describe: describeVariable, DatabaseVariables: tlsVariables(DatabasePrefix),
+		Now: time.Now(),
+	}
+}
+
+func tlsVariables(prefix string) tlscert.Variables {
+	return tlscert.Variables{CA: prefix + CASuffix, Client: prefix + CertificateSuffix + " and " + prefix + KeySuffix}
 }
 
 func describeVariable(variable string) string {
