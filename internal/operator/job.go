@@ -22,18 +22,18 @@ func newJobCommand() *cobra.Command {
 			if err != nil {
 				return &runner.ExitError{Code: runner.ExitRefused, Err: err}
 			}
-			return runJob(command, config)
+			return runJob(command, config, runconfig.SecretsDir)
 		},
 	}
 }
 
-func runJob(command *cobra.Command, config runconfig.Config) error {
+func runJob(command *cobra.Command, config runconfig.Config, secretsDir string) error {
 	ctx := command.Context()
 	network := networkFlags{config.Network}
 	if err := network.applyPolicy(); err != nil {
 		return err
 	}
-	env := config.Connections(runconfig.SecretsDir)
+	env := config.Connections(secretsDir)
 	runner.AwaitDatabase(ctx, env, config.ConnectWait.Duration, command.ErrOrStderr())
 	if config.Migrate != nil {
 		verdict, err := runner.Migrate(ctx, config, env, nil)

@@ -8,15 +8,21 @@ import (
 	"io"
 	"net"
 	"net/url"
+	"os"
 	"os/exec"
 	"strings"
 	"testing"
+	"testing/fstest"
 	"time"
 
+	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/manifest"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
+	"github.com/messaginginbox/operator/internal/standalone"
+	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/support/process"
@@ -69,6 +75,40 @@ func TestJob_RetriesFirstConnection(t *testing.T) {
 		go forward(listener, upstream)
 		must.Succeed(t, job.Wait())
 	})
+}
+
+const redisManifest = `{apiVersion: messaginginbox.dev/v1alpha1, kind: MessagingInbox, metadata: {name: orders}, spec: {
+	database: {secretRef: {name: database}, schema: public}, retention: {applicationPeriod: 365d},
+	transports: [{name: orders, type: amqp, failureTransport: failed},
+		{name: failed, type: redis, inbox: false, queue: {name: failed, secretRef: {name: redis}}}]}}`
+
+func TestJob_ConnectsOnlyToAllowedHosts(t *testing.T) {
+	t.Parallel()
+	databaseURL := pgtest.Run(t, pgtest.Options{}).URL("postgres")
+	pgtest.ExecuteAt(t, databaseURL, symfony.InboxTable, symfony.InboxIndex)
+	secretsDir := t.TempDir()
+	must.Succeed(t, os.CopyFS(secretsDir, fstest.MapFS{
+		"database/url": {Data: []byte(strings.Replace(databaseURL, "127.0.0.1", "localhost", 1))},
+		"redis/url":    {Data: []byte(brokers.RunRedis(t).URL())},
+	}))
+	inbox := must.Get(manifest.Parse("inbox.yaml", []byte(redisManifest))).Or(t)[0]
+	config := *standalone.PlanPruning(t.Context(), inbox, runconfig.Env{"INBOX_DATABASE_URL": databaseURL}, false).Run
+	config.Database = &inbox.Spec.Database
+	reportWith := func(allowedHosts ...string) string {
+		config.Network.AllowedHosts = allowedHosts
+		var report strings.Builder
+		command := &cobra.Command{}
+		command.SetContext(t.Context())
+		command.SetOut(&report)
+		command.SetErr(io.Discard)
+		_ = runJob(command, config, secretsDir) // The report describes the error.
+		return report.String()
+	}
+
+	const refused = " is not in the manager's --allowed-hosts"
+	must.Contain(t, reportWith("db.example"), `"reason":"AddressNotAllowed"`, "the host localhost"+refused)
+	must.Contain(t, reportWith("localhost"), "redis://", "the host 127.0.0.1"+refused)
+	must.Contain(t, reportWith("localhost", "127.0.0.1"), "stream failed", "does not exist")
 }
 
 // forward proxies connections until the listener is closed.
