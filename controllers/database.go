@@ -69,7 +69,7 @@ func (s *scope) disconnect() {
 // resolver builds a resource's connections from the Secrets in its namespace.
 func (r *Reconciler) resolver(ctx context.Context, inbox *v1alpha1.MessagingInbox) credentials.Resolver {
 	return credentials.Resolver{
-		Spec: inbox.Spec.Database, Dialer: egress.Dialer{Namespace: inbox.Namespace}, Now: r.Clock(),
+		Spec: inbox.Spec.Database, Dialer: egress.Dialer{Policy: r.Egress, Namespace: inbox.Namespace}, Now: r.Clock(),
 		Read: func(name string) (map[string][]byte, error) { return r.readSecret(ctx, inbox.Namespace, name) },
 	}
 }

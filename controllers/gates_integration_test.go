@@ -13,9 +13,9 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
+	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
@@ -181,7 +181,7 @@ func TestPruning_StopsRunWhileWaitingForSlot(t *testing.T) {
 	s := newHarness(t, "pruning: {schedule: '* * * * *'}")
 	s.step(t)
 	s.mustHaveJobs(t, 1)
-	config := must.Get(postgres.Parse(s.target(t))).Or(t)
+	config := must.Get(connect.Parse(s.target(t))).Or(t)
 	for range 2 {
 		t.Cleanup(must.Get(s.Gate.Open(t.Context(), config)).Or(t).Close)
 	}

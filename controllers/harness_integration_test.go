@@ -25,6 +25,7 @@ import (
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/test/support/apiserver"
+	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/support/wait"
@@ -66,7 +67,7 @@ func newHarnessAt(t *testing.T, spec string, now time.Time) *harness {
 	}
 	apply(t, s.inbox)
 	s.Reconciler = &Reconciler{
-		Client: kube, Live: kube, Events: s.events,
+		Client: kube, Live: kube, Events: s.events, Egress: connect.Policy(),
 		JobTemplate: jobs.Template{Image: "localhost/inbox:test", PullPolicy: corev1.PullNever},
 		Clock:       func() time.Time { return s.now }, Recheck: 5 * time.Minute, SlowRecheck: time.Minute,
 	}

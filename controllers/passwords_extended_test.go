@@ -25,6 +25,7 @@ import (
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/test/support/apiserver"
 	"github.com/messaginginbox/operator/test/support/brokers"
+	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
@@ -194,7 +195,7 @@ func (w *transcript) reconcileOnce(t *testing.T) {
 // runJobs simulates the pods of the active Jobs and finishes the Jobs with their reports.
 func (w *transcript) runJobs(t *testing.T) {
 	t.Helper()
-	config := must.Get(postgres.Parse(w.target(t))).Or(t)
+	config := must.Get(connect.Parse(w.target(t))).Or(t)
 	pruned := w.prune(t, config)
 	pruned.DurationSeconds = 0
 	w.report(t, pruned.JSON, pruned.Result == pruner.ResultDone)
@@ -309,7 +310,7 @@ func (w *transcript) runAllStates(t *testing.T, password string) []string {
 func (w *transcript) resetReconciler(t *testing.T) {
 	t.Helper()
 	w.Reconciler = &Reconciler{
-		Client: kube, Live: kube, Events: w.events,
+		Client: kube, Live: kube, Events: w.events, Egress: connect.Policy(),
 		JobTemplate: jobs.Template{Image: "localhost/inbox:test"},
 		Clock:       func() time.Time { return w.now }, Recheck: 5 * time.Minute, SlowRecheck: time.Minute,
 	}

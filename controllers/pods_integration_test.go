@@ -20,6 +20,7 @@ import (
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/run/runner"
+	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -42,7 +43,7 @@ func (s *harness) setPodStatus(t *testing.T, job *batchv1.Job, status corev1.Pod
 func runPod(t *testing.T, job *batchv1.Job) (pruner.Report, error) {
 	t.Helper()
 	config := configOf(t, job)
-	return runner.Prune(t.Context(), config, config.Connections(mountSecrets(t, job)), nil)
+	return runner.Prune(t.Context(), config, config.Connections(mountSecrets(t, job), connect.Policy()), nil)
 }
 
 // mountSecrets writes the Job's volume to a directory. Like the kubelet, it accepts a missing Secret

@@ -20,6 +20,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/controllers/jobs"
+	"github.com/messaginginbox/operator/internal/egress"
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/postgres"
@@ -46,6 +47,8 @@ type Reconciler struct {
 	Events events.EventRecorder
 	// Gate opens the database connection of each reconcile.
 	Gate *postgres.Gate
+	// Egress restricts the servers that the manager connects to. If nil, every connection is refused.
+	Egress *egress.Policy
 	// JobTemplate holds the operator's image and the settings that Jobs inherit.
 	JobTemplate jobs.Template
 	// Clock returns the current time.

@@ -33,6 +33,7 @@ import (
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/telemetry/metrics"
 	"github.com/messaginginbox/operator/test/support/apiserver"
+	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/manifests"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -106,6 +107,7 @@ func runManager(
 	reconciler := &Reconciler{
 		Client: operator.GetClient(), Live: operator.GetAPIReader(), Events: operator.GetEventRecorder(jobs.ManagedBy),
 		JobTemplate: jobs.Template{Image: "localhost/inbox:test"}, Clock: time.Now, Recheck: 5 * time.Minute,
+		Egress:      connect.Policy(),
 		SlowRecheck: slowRecheck, Gate: postgres.NewGate(postgres.Limits{}, time.Now), Metrics: &metrics.Collector{},
 	}
 	change(reconciler)

@@ -27,7 +27,7 @@ func (s *harness) restart(t *testing.T) {
 	t.Helper()
 	s.Reconciler = &Reconciler{
 		Client: kube, Live: kube, Events: s.events, Gate: postgres.NewGate(postgres.Limits{}, s.Clock), JobTemplate: s.JobTemplate,
-		Clock: s.Clock, Recheck: s.Recheck, SlowRecheck: s.SlowRecheck,
+		Clock: s.Clock, Recheck: s.Recheck, SlowRecheck: s.SlowRecheck, Egress: s.Egress,
 	}
 }
 

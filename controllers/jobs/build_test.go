@@ -39,7 +39,7 @@ func mountSecrets(t *testing.T, job *batchv1.Job, secrets map[string]string) (ru
 			}
 		}
 	}
-	return must.Get(runconfig.FromArgs(pod.Containers[0].Args)).Or(t).Connections(dir), strings.Join(paths, " ")
+	return must.Get(runconfig.FromArgs(pod.Containers[0].Args)).Or(t).Connections(dir, nil), strings.Join(paths, " ")
 }
 
 func TestTemplate_MountsOnlySecretsOfRole(t *testing.T) {

@@ -20,6 +20,7 @@ import (
 	"github.com/messaginginbox/operator/internal/standalone"
 	"github.com/messaginginbox/operator/test/support/backdate"
 	"github.com/messaginginbox/operator/test/support/brokers"
+	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
@@ -363,7 +364,7 @@ func pruneWithSecrets(t *testing.T, config runconfig.Config, secrets fstest.MapF
 	t.Helper()
 	dir := t.TempDir()
 	must.Succeed(t, os.CopyFS(dir, secrets))
-	report, err := runner.Prune(t.Context(), config, config.Connections(dir), func(pruner.Progress) {})
+	report, err := runner.Prune(t.Context(), config, config.Connections(dir, connect.Policy()), func(pruner.Progress) {})
 	if err = runner.PruneError(report, err); err != nil {
 		return outcome{code: exitFailure, stdout: report.Message, stderr: err.Error()}
 	}

@@ -64,7 +64,7 @@ type Resolver struct {
 	Describe func(name string) string
 	// DatabaseVariables and QueueVariables are named in errors about certificates.
 	DatabaseVariables, QueueVariables tlscert.Variables
-	// Dialer resolves host names in the resource's namespace.
+	// Dialer resolves host names in the resource's namespace, and applies the egress policy.
 	Dialer egress.Dialer
 	// Now is the time at which client certificates must be valid.
 	Now time.Time

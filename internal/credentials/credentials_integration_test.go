@@ -19,6 +19,7 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/certificates"
+	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/dnstest"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -45,11 +46,12 @@ func login(t *testing.T, r Resolver, role *reference) string {
 }
 
 func TestDatabase_ConnectsWithSamples(t *testing.T) {
+	t.Parallel()
 	const password, rds = "p@s/s%%40 '", "orders.abc.eu-west-1.rds.test"
 	server := pgtest.Run(t, pgtest.Options{TLS: true, Names: []string{"orders-rw.shop", "orders-primary.shop.svc", rds}})
 	pgtest.ExecuteAt(t, server.URL("postgres"), "CREATE ROLE shop LOGIN PASSWORD $$"+password+"$$")
 	pgtest.ExecuteAt(t, server.URL("postgres"), "CREATE DATABASE app")
-	dnstest.Use(t, egress.Policy{}, map[string]string{
+	inPod := dnstest.InPod(t, egress.Policy{}, map[string]string{
 		"orders-rw.shop.svc.cluster.local": "127.0.0.1", "orders-primary.shop.svc.cluster.local": "127.0.0.1",
 		"acid-orders.shop.svc.cluster.local": "127.0.0.1", rds: "127.0.0.1",
 	})
@@ -77,7 +79,7 @@ func TestDatabase_ConnectsWithSamples(t *testing.T) {
 			if spec.Host != "" {
 				spec.Host += ":" + port
 			}
-			must.Equal(t, login(t, data.resolver(spec), nil), "shop app t")
+			must.Equal(t, login(t, data.resolverWith(inPod, spec), nil), "shop app t")
 		})
 	}
 	for name, test := range map[string]struct{ url, sslMode, want string }{
@@ -89,7 +91,7 @@ func TestDatabase_ConnectsWithSamples(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			spec := v1alpha1.DatabaseSpec{SSLMode: test.sslMode, CASecretRef: &reference{Name: "ca"}}
-			must.Contain(t, login(t, secrets{"db": {"url": test.url}, "ca": ca}.resolver(spec), nil), test.want)
+			must.Contain(t, login(t, secrets{"db": {"url": test.url}, "ca": ca}.resolverWith(inPod, spec), nil), test.want)
 		})
 	}
 }
@@ -150,17 +152,18 @@ func TestTarget_InheritsCAForOtherDatabase(t *testing.T) {
 
 // Both teams have identical Secrets, but only one has the Services.
 func TestResolver_SeparatesNamespaces(t *testing.T) {
+	t.Parallel()
 	server := pgtest.Run(t, pgtest.Options{})
 	ca := certificates.New(t)
 	broker := brokers.RunRedisTLS(t, must.Get(ca.Issue("redis")).Or(t))
-	dnstest.Use(t, egress.Policy{}, map[string]string{
+	inPod := dnstest.InPod(t, egress.Policy{}, map[string]string{
 		"postgres.shop.svc.cluster.local": "127.0.0.1", "postgres.manager.svc.cluster.local": "127.0.0.1",
 		"redis.shop.svc.cluster.local": "127.0.0.1", "redis.manager.svc.cluster.local": "127.0.0.1",
 	})
 	shop := secrets{
 		"db":    {"url": strings.Replace(server.URL("postgres"), "127.0.0.1", "postgres", 1)},
 		"redis": {"url": strings.Replace(broker.URL(), "127.0.0.1", "redis", 1), "ca.crt": string(ca.PEM)},
-	}.resolver(v1alpha1.DatabaseSpec{})
+	}.resolverWith(inPod, v1alpha1.DatabaseSpec{})
 	other := shop
 	other.Dialer.Namespace = "other"
 
@@ -195,24 +198,25 @@ func TestDatabase_SaysWhereMissingPasswordBelongs(t *testing.T) {
 }
 
 func TestResolver_SaysThatOperatorConnectsFromOwnPods(t *testing.T) {
-	failures := func(host string) []string {
+	t.Parallel()
+	failures := func(policy *egress.Policy, host string) []string {
 		r := secrets{
 			"db":    {"url": "postgresql://shop@" + host + ":1/app"},
 			"redis": {"url": "redis://" + host + ":1"},
-		}.resolver(v1alpha1.DatabaseSpec{SecretRef: reference{Name: "db"}})
+		}.resolverWith(policy, v1alpha1.DatabaseSpec{SecretRef: reference{Name: "db"}})
 		queue := Queue{Type: redelivery.Redis, Spec: v1alpha1.QueueSpec{Name: "failed", SecretRef: &reference{Name: "redis"}}}
 		return []string{login(t, r, nil), scanProblem(t, r, queue)}
 	}
-	for _, message := range failures("127.0.0.1") {
+	for _, message := range failures(connect.Policy(), "127.0.0.1") {
 		must.Equal(t, strings.Contains(message, "pods"), false, "the CLI mentions pods: "+message)
 	}
 
-	dnstest.Use(t, egress.Policy{}, map[string]string{"server.shop.svc.cluster.local": "127.0.0.1"})
-	for _, message := range failures("127.0.0.1") {
+	inPod := dnstest.InPod(t, egress.Policy{}, map[string]string{"server.shop.svc.cluster.local": "127.0.0.1"})
+	for _, message := range failures(inPod, "127.0.0.1") {
 		must.Contain(t, message, "connects from its own pods", "CronJob that has the sidecar")
 		must.Equal(t, strings.Contains(message, "firewall"), false, message)
 	}
-	for _, message := range failures("server") {
+	for _, message := range failures(inPod, "server") {
 		must.Contain(t, message, "connects from its own pods", "network policies must admit them")
 	}
 }

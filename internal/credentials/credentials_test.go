@@ -10,6 +10,7 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/egress"
 	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -19,6 +20,10 @@ type (
 )
 
 func (s secrets) resolver(spec v1alpha1.DatabaseSpec) Resolver {
+	return s.resolverWith(connect.Policy(), spec)
+}
+
+func (s secrets) resolverWith(policy *egress.Policy, spec v1alpha1.DatabaseSpec) Resolver {
 	spec.SecretRef.Name = cmp.Or(spec.SecretRef.Name, "db")
 	read := func(name string) (map[string][]byte, error) {
 		data := map[string][]byte{}
@@ -27,7 +32,7 @@ func (s secrets) resolver(spec v1alpha1.DatabaseSpec) Resolver {
 		}
 		return data, nil
 	}
-	return Resolver{Spec: spec, Read: read, Dialer: egress.Dialer{Namespace: "shop"}, Now: time.Now()}
+	return Resolver{Spec: spec, Read: read, Dialer: egress.Dialer{Policy: policy, Namespace: "shop"}, Now: time.Now()}
 }
 
 func TestDatabase_ReadsSecretLayouts(t *testing.T) {

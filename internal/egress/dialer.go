@@ -27,11 +27,16 @@ func ClusterSearch(resolvConf string) []string {
 	return nil
 }
 
-// Dialer resolves and dials hosts as a pod in Namespace would, subject to the process's Policy.
+// Dialer resolves and dials hosts as a pod in Namespace would.
 type Dialer struct {
+	// Policy restricts the addresses. If nil, every connection is refused.
+	Policy *Policy
 	// Namespace is the namespace of the resource. If empty, it is that of this pod.
 	Namespace string
 }
+
+// AllowsLocalFiles reports whether there is a policy, and it has LocalFiles.
+func (d Dialer) AllowsLocalFiles() bool { return d.Policy != nil && d.Policy.LocalFiles }
 
 // Scope returns d.Namespace if any of the comma-separated host[:port] entries is a short name such as
 // "db", and "" otherwise. A short name means a different server in each namespace, so state that is
@@ -96,9 +101,12 @@ func (d Dialer) candidates(search []string, host string) []candidate {
 }
 
 // search calls try for each candidate of host until one resolves.
-func (d Dialer) search(policy Policy, host string, try func(candidate) error) error {
+func (d Dialer) search(host string, try func(candidate) error) error {
+	if d.Policy == nil {
+		return &RefusedError{Host: host, why: hasNoPolicy}
+	}
 	failure := &net.DNSError{Name: host, Err: "no such host", IsNotFound: true}
-	for _, c := range d.candidates(policy.Search, host) {
+	for _, c := range d.candidates(d.Policy.Search, host) {
 		var dnsErr *net.DNSError
 		if err := try(c); !errors.As(err, &dnsErr) {
 			return err
@@ -118,20 +126,9 @@ func (d Dialer) search(policy Policy, host string, try func(candidate) error) er
 
 // Dial connects if the policy allows it. It checks the address actually dialed, which defeats DNS
 // rebinding.
-func (d Dialer) Dial(ctx context.Context, network, address string) (net.Conn, error) {
-	return d.dial(ctx, Current(), network, address)
-}
-
-// DialResolved connects to a socket, or to an address that Lookup has compared with AllowedHosts.
-func (d Dialer) DialResolved(ctx context.Context, network, address string) (net.Conn, error) {
-	policy := Current()
-	policy.AllowedHosts = nil
-	return d.dial(ctx, policy, network, address)
-}
-
-func (d Dialer) dial(ctx context.Context, policy Policy, network, address string) (conn net.Conn, err error) {
+func (d Dialer) Dial(ctx context.Context, network, address string) (conn net.Conn, err error) {
 	if network == "unix" {
-		if !policy.LocalFiles {
+		if !d.AllowsLocalFiles() {
 			return nil, &RefusedError{Host: address, why: isSocket}
 		}
 		return new(net.Dialer).DialContext(ctx, network, address)
@@ -140,13 +137,13 @@ func (d Dialer) dial(ctx context.Context, policy Policy, network, address string
 	if err != nil {
 		return nil, err
 	}
-	err = d.search(policy, host, func(c candidate) (dialErr error) {
-		dialer := net.Dialer{Resolver: policy.Resolver, Control: func(_, resolved string, _ syscall.RawConn) error {
+	err = d.search(host, func(c candidate) (dialErr error) {
+		dialer := net.Dialer{Resolver: d.Policy.Resolver, Control: func(_, resolved string, _ syscall.RawConn) error {
 			parsed, parseErr := netip.ParseAddrPort(resolved)
 			if parseErr != nil {
 				return parseErr
 			}
-			if why := policy.refusal(c.aliases, parsed.Addr()); why != "" {
+			if why := d.Policy.refusal(c.aliases, parsed.Addr()); why != "" {
 				return &RefusedError{Host: c.aliases[0], why: why}
 			}
 			return nil
@@ -157,13 +154,22 @@ func (d Dialer) dial(ctx context.Context, policy Policy, network, address string
 	return conn, err
 }
 
+// DialResolved connects to a socket, or to an address that Lookup has compared with AllowedHosts.
+func (d Dialer) DialResolved(ctx context.Context, network, address string) (net.Conn, error) {
+	if d.Policy != nil {
+		anyHost := *d.Policy
+		anyHost.AllowedHosts = nil
+		d.Policy = &anyHost
+	}
+	return d.Dial(ctx, network, address)
+}
+
 // Lookup resolves a name to the addresses that the policy allows, for use with DialResolved.
 func (d Dialer) Lookup(ctx context.Context, host string) (allowed []string, err error) {
-	policy := Current()
-	err = d.search(policy, host, func(c candidate) error {
-		found, failure := policy.Resolver.LookupNetIP(ctx, "ip", c.name)
+	err = d.search(host, func(c candidate) error {
+		found, failure := d.Policy.Resolver.LookupNetIP(ctx, "ip", c.name)
 		for _, address := range found {
-			if why := policy.refusal(c.aliases, address); why != "" {
+			if why := d.Policy.refusal(c.aliases, address); why != "" {
 				failure = &RefusedError{Host: c.aliases[0], why: why}
 				continue
 			}

@@ -25,7 +25,8 @@ var records = map[string]string{
 }
 
 func TestLookup_ResolvesAsPodInNamespace(t *testing.T) {
-	dnstest.Use(t, egress.Policy{}, records)
+	t.Parallel()
+	policy := dnstest.InPod(t, egress.Policy{}, records)
 	for _, test := range []struct{ namespace, host, want string }{
 		{"shop", "orders-rw", "[127.0.0.1]"},
 		{"other", "orders-rw", "[127.0.0.2]"},
@@ -43,12 +44,14 @@ func TestLookup_ResolvesAsPodInNamespace(t *testing.T) {
 		{"shop", "metadata", "link-local"},
 	} {
 		t.Run(test.namespace+"/"+test.host, func(t *testing.T) {
-			must.Contain(t, fmt.Sprint(egress.Dialer{Namespace: test.namespace}.Lookup(t.Context(), test.host)), test.want)
+			dialer := egress.Dialer{Policy: policy, Namespace: test.namespace}
+			must.Contain(t, fmt.Sprint(dialer.Lookup(t.Context(), test.host)), test.want)
 		})
 	}
 }
 
 func TestDialer_AppliesPolicyToResolvedName(t *testing.T) {
+	t.Parallel()
 	listener := must.Get(new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")).Or(t)
 	must.Cleanup(t, listener.Close)
 	_, port, _ := net.SplitHostPort(listener.Addr().String())
@@ -65,8 +68,7 @@ func TestDialer_AppliesPolicyToResolvedName(t *testing.T) {
 		"name in denied network": {denyLoopback, "shop", "orders-rw", "--denied-cidrs"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			dnstest.Use(t, test.policy, records)
-			dialer := egress.Dialer{Namespace: test.namespace}
+			dialer := egress.Dialer{Policy: dnstest.InPod(t, test.policy, records), Namespace: test.namespace}
 			_, err := dialer.Lookup(t.Context(), test.host)
 			must.Contain(t, fmt.Sprint(err), test.want)
 			conn, err := dialer.Dial(t.Context(), "tcp", net.JoinHostPort(test.host, port))
@@ -76,15 +78,23 @@ func TestDialer_AppliesPolicyToResolvedName(t *testing.T) {
 			}
 		})
 	}
-	dnstest.Use(t, denyLoopback, nil)
-	must.Get(egress.Dialer{}.DialResolved(t.Context(), "tcp", listener.Addr().String())).Fails(t, "--denied-cidrs")
+	dialer := egress.Dialer{Policy: &denyLoopback}
+	must.Get(dialer.DialResolved(t.Context(), "tcp", listener.Addr().String())).Fails(t, "--denied-cidrs")
 }
 
 func TestDial_RefusesUnixSocket(t *testing.T) {
 	for localFiles, want := range map[bool]string{false: "use a TCP host", true: "no such file"} {
-		dnstest.Use(t, egress.Policy{LocalFiles: localFiles}, nil)
-		must.Get(egress.Dialer{}.Dial(t.Context(), "unix", "/run/missing.sock")).Fails(t, want)
+		dialer := egress.Dialer{Policy: &egress.Policy{LocalFiles: localFiles}}
+		must.Get(dialer.Dial(t.Context(), "unix", "/run/missing.sock")).Fails(t, want)
 	}
+}
+
+func TestDialer_RefusesEverythingWithoutPolicy(t *testing.T) {
+	var dialer egress.Dialer
+	must.Get(dialer.Lookup(t.Context(), "127.0.0.1")).Fails(t, "without an egress policy")
+	must.Get(dialer.Dial(t.Context(), "tcp", "127.0.0.1:1")).Fails(t, "without an egress policy")
+	must.Get(dialer.DialResolved(t.Context(), "tcp", "127.0.0.1:1")).Fails(t, "without an egress policy")
+	must.Get(dialer.Dial(t.Context(), "unix", "/run/missing.sock")).Fails(t, "use a TCP host")
 }
 
 func TestScope_DependsOnShortNames(t *testing.T) {

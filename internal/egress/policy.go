@@ -8,10 +8,9 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
-	"sync/atomic"
 )
 
-// Policy restricts the addresses that the process connects to on behalf of a resource. The zero
+// Policy restricts the addresses that a Dialer connects to on behalf of a resource. The zero
 // value refuses link-local and cloud metadata addresses, local files and Unix sockets.
 type Policy struct {
 	// AllowLinkLocal allows link-local and cloud metadata addresses.
@@ -30,26 +29,14 @@ type Policy struct {
 	Resolver *net.Resolver
 }
 
-// current is the process-wide policy. The default suits the CLI, whose users may name their own
-// files.
-var current atomic.Pointer[Policy]
-
-func init() { current.Store(&Policy{LocalFiles: true}) }
-
-// Use sets the process's policy. Call it before the first connection.
-func Use(policy Policy) { current.Store(&policy) }
-
-// Current is the process's policy.
-func Current() Policy { return *current.Load() }
-
 // UnreachableAdvice returns the next step for an error about an unreachable host, which must not include
 // a port. Outside the operator's pods, where Search is empty, it returns general unchanged. Inside them,
 // it names sidecars or network policies, which can explain why the same URL works for the application.
-func (p Policy) UnreachableAdvice(host, general string) string {
+func (d Dialer) UnreachableAdvice(host, general string) string {
 	address, err := netip.ParseAddr(host)
 	isLoopback := err == nil && address.IsLoopback()
 	switch {
-	case len(p.Search) == 0, host == "":
+	case d.Policy == nil, len(d.Policy.Search) == 0:
 		return general
 	case isLoopback, host == "localhost":
 		return "the operator connects from its own pods, which lack the application's sidecars: " +
@@ -74,6 +61,7 @@ const (
 	isDenied     = "is in the manager's --denied-cidrs: correct the host, or ask the operator's administrator"
 	isNotAllowed = "is not in the manager's --allowed-hosts: correct the host, or ask the operator's administrator"
 	isSocket     = "is a socket of the operator's own Pod: use a TCP host"
+	hasNoPolicy  = "was dialed without an egress policy: report this as a bug"
 )
 
 // metadata lists the credential endpoints of AWS, Google, Azure, Alibaba and Oracle that are not

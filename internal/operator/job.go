@@ -30,15 +30,16 @@ func newJobCommand() *cobra.Command {
 func runJob(command *cobra.Command, config runconfig.Config, secretsDir string) error {
 	ctx := command.Context()
 	network := networkFlags{config.Network}
-	if err := network.applyPolicy(); err != nil {
+	policy, err := network.policy()
+	if err != nil {
 		return err
 	}
-	env := config.Connections(secretsDir)
+	env := config.Connections(secretsDir, policy)
 	runner.AwaitDatabase(ctx, env, config.ConnectWait.Duration, command.ErrOrStderr())
 	if config.Migrate != nil {
-		verdict, err := runner.Migrate(ctx, config, env, nil)
-		if err != nil {
-			return err
+		verdict, migrateErr := runner.Migrate(ctx, config, env, nil)
+		if migrateErr != nil {
+			return migrateErr
 		}
 		report := runner.NewSchemaReport(verdict, config.Migrate.ApprovedPlan)
 		return errors.Join(runner.Publish(command.OutOrStdout(), "", report), report.Err())

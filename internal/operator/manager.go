@@ -30,6 +30,7 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/controllers"
 	"github.com/messaginginbox/operator/controllers/jobs"
+	"github.com/messaginginbox/operator/internal/egress"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/telemetry/metrics"
 	"github.com/messaginginbox/operator/internal/version"
@@ -104,7 +105,8 @@ func newManagerCommand() *cobra.Command {
 }
 
 func runManager(ctx context.Context, o managerOptions) error {
-	if err := o.jobs.network.applyPolicy(); err != nil {
+	egressPolicy, err := o.jobs.network.policy()
+	if err != nil {
 		return err
 	}
 	var defaults struct {
@@ -112,7 +114,7 @@ func runManager(ctx context.Context, o managerOptions) error {
 		PriorityClassName string `json:"priorityClassName"`
 		Locked            bool   `json:"locked"`
 	}
-	if err := yaml.UnmarshalStrict([]byte(o.jobs.defaults), &defaults); err != nil {
+	if err = yaml.UnmarshalStrict([]byte(o.jobs.defaults), &defaults); err != nil {
 		return fmt.Errorf("--job-defaults must be an object with locked, priorityClassName or fields of spec.job: %w", err)
 	}
 	// Silence the standard logger: net/http writes unsolicited responses from untrusted servers to it.
@@ -162,7 +164,7 @@ func runManager(ctx context.Context, o managerOptions) error {
 	if err != nil {
 		return fmt.Errorf("creating the manager: %w", err)
 	}
-	if err := setup(ctx, mgr, template, selector, collector, o); err != nil {
+	if err := setup(ctx, mgr, template, selector, collector, egressPolicy, o); err != nil {
 		return err
 	}
 	log.Info("starting", "version", version.String(), "jobImage", template.Image, "namespaces", o.namespaces)
@@ -191,13 +193,14 @@ func (o managerOptions) metricsServer() server.Options {
 // setup adds the controller and the health probes to the manager.
 func setup(
 	ctx context.Context, mgr ctrl.Manager, template jobs.Template, selector labels.Selector,
-	collector *metrics.Collector, o managerOptions,
+	collector *metrics.Collector, egressPolicy *egress.Policy, o managerOptions,
 ) error {
 	reconciler := &controllers.Reconciler{
 		Client:           mgr.GetClient(),
 		Live:             mgr.GetAPIReader(),
 		Events:           mgr.GetEventRecorder(jobs.ManagedBy),
 		Gate:             postgres.NewGate(postgres.Short(), time.Now),
+		Egress:           egressPolicy,
 		JobTemplate:      template,
 		Clock:            time.Now,
 		Recheck:          o.recheck,

@@ -34,27 +34,26 @@ func (n *networkFlags) add(flags *pflag.FlagSet) {
 		"networks to deny after name resolution, such as 10.0.0.0/8")
 }
 
-// applyPolicy sets the egress policy for every connection of the process.
-func (n *networkFlags) applyPolicy() error {
+// policy validates the flags and returns the egress policy of this pod.
+func (n *networkFlags) policy() (*egress.Policy, error) {
 	// LocalFiles stays false: URLs come from Secrets and must not name files of the pod.
-	policy := egress.Policy{AllowLinkLocal: n.AllowLinkLocal, AllowedHosts: n.AllowedHosts}
+	policy := &egress.Policy{AllowLinkLocal: n.AllowLinkLocal, AllowedHosts: n.AllowedHosts}
 	for _, network := range n.DeniedCIDRs {
 		prefix, err := netip.ParsePrefix(network)
 		if err != nil {
-			return fmt.Errorf("--%s: %q is not a network such as 10.0.0.0/8", deniedCIDRsFlag, network)
+			return nil, fmt.Errorf("--%s: %q is not a network such as 10.0.0.0/8", deniedCIDRsFlag, network)
 		}
 		policy.Denied = append(policy.Denied, prefix.Masked())
 	}
 	for _, host := range n.AllowedHosts {
 		if strings.ContainsAny(host, " \t") || strings.Contains(strings.TrimPrefix(host, "*."), "*") {
-			return fmt.Errorf("--%s: %q is not a name, *.name, address or network", allowedHostsFlag, host)
+			return nil, fmt.Errorf("--%s: %q is not a name, *.name, address or network", allowedHostsFlag, host)
 		}
 	}
 	resolvConf, err := os.ReadFile("/etc/resolv.conf")
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("read the DNS search list: %w", err)
+		return nil, fmt.Errorf("read the DNS search list: %w", err)
 	}
 	policy.Search = egress.ClusterSearch(string(resolvConf))
-	egress.Use(policy)
-	return nil
+	return policy, nil
 }

@@ -212,10 +212,10 @@ func classifyNetwork(err error, a attempt, unrecognized string) errclass.Failure
 			fact += " (the connection timeout is " + display.Duration(a.timeout) + ")"
 		}
 		return unreachable(fact + ": " +
-			egress.Current().UnreachableAdvice(a.host, "check the host, port, server load, and any firewall or pooler"))
+			a.Dialer.UnreachableAdvice(a.host, "check the host, port, server load, and any firewall or pooler"))
 	case errors.As(err, &network):
 		return unreachable("cannot reach the server (" + display.Printable(rootCause(err)) + "): " +
-			egress.Current().UnreachableAdvice(a.host, "check the host, port and any firewall, and that the server is running"))
+			a.Dialer.UnreachableAdvice(a.host, "check the host, port and any firewall, and that the server is running"))
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, net.ErrClosed),
 		errors.Is(err, pgconn.ErrConnClosed):
 		return unreachable("the connection was lost: if this persists, check the logs of the server and any proxy")

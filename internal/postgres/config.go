@@ -22,9 +22,9 @@ import (
 	"github.com/messaginginbox/operator/internal/tlscert"
 )
 
-// Options are the parts of a connection that do not come from its URL. All are optional.
+// Options are the parts of a connection that do not come from its URL. Only Dialer is required.
 type Options struct {
-	// Dialer resolves the hosts.
+	// Dialer resolves and dials the hosts.
 	Dialer egress.Dialer
 	// MinSSLMode replaces a weaker sslmode.
 	MinSSLMode string
@@ -105,7 +105,7 @@ var defaultSettings = map[string]string{
 func NewConfig(settings Settings, options Options) (*Config, error) {
 	settings = maps.Clone(settings)
 	settings["dbname"] = cmp.Or(settings["dbname"], settings["user"])
-	err := cmp.Or(settings.validate(), settings.applyTLS(options), settings.refuseLocalFiles())
+	err := cmp.Or(settings.validate(), settings.applyTLS(options), settings.refuseLocalFiles(options.Dialer))
 	if err != nil {
 		return nil, err
 	}
@@ -228,8 +228,8 @@ func (s Settings) defaultChannelBinding() string {
 
 // refuseLocalFiles rejects sockets and file paths unless the policy allows them. Otherwise a Secret
 // could probe the pod's file system or authenticate with the pod's keys.
-func (s Settings) refuseLocalFiles() error {
-	if egress.Current().LocalFiles {
+func (s Settings) refuseLocalFiles(dialer egress.Dialer) error {
+	if dialer.AllowsLocalFiles() {
 		return nil
 	}
 	switch {

@@ -110,14 +110,17 @@ func TestConnect_ClassifiesFailures(t *testing.T) {
 }
 
 func TestConnect_GetsPastSilentAddress(t *testing.T) {
+	t.Parallel()
 	s := pgtest.Shared(t)
 	port := strconv.Itoa(s.Port())
 	silent := must.Get(new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.2:"+port)).Or(t)
 	must.Cleanup(t, silent.Close)
-	dnstest.Use(t, egress.Policy{}, map[string]string{"db.test": "127.0.0.2,127.0.0.1"})
-	must.EqualList(t, must.Get(egress.Dialer{}.Lookup(t.Context(), "db.test.")).Or(t), []string{"127.0.0.2", "127.0.0.1"})
+	policy := dnstest.InPod(t, egress.Policy{}, map[string]string{"db.test": "127.0.0.2,127.0.0.1"})
+	addresses := must.Get(egress.Dialer{Policy: policy}.Lookup(t.Context(), "db.test.")).Or(t)
+	must.EqualList(t, addresses, []string{"127.0.0.2", "127.0.0.1"})
 	// With sslmode=prefer and a server without TLS, pgx tries the silent address twice.
-	c := connect.Config(t, "postgresql://postgres:"+s.Password()+"@db.test.:"+port+"/postgres?connect_timeout=1")
+	rawURL := "postgresql://postgres:" + s.Password() + "@db.test.:" + port + "/postgres?connect_timeout=1"
+	c := must.Get(postgres.ParseWith(rawURL, policy)).Or(t)
 
 	// On a busy machine the working address can time out too, so the test repeats each attempt.
 	wait.Until(t, "a connection", func() bool {
@@ -188,7 +191,8 @@ func TestConnect_EnforcesSSLMode(t *testing.T) {
 func tlsConfig(t *testing.T, rawURL string, ca []byte, client *tlscert.ClientCertificate) *postgres.Config {
 	t.Helper()
 	settings := must.Get(postgres.ParseURL(rawURL)).Or(t)
-	return must.Get(postgres.NewConfig(settings, postgres.Options{CA: tlscert.ParseCABundle(ca), Client: client})).Or(t)
+	options := postgres.Options{Dialer: egress.Dialer{Policy: connect.Policy()}, CA: tlscert.ParseCABundle(ca), Client: client}
+	return must.Get(postgres.NewConfig(settings, options)).Or(t)
 }
 
 func TestClassify_QueryErrors(t *testing.T) {

@@ -24,8 +24,6 @@ func TestConnect_RefusesCloudMetadata(t *testing.T) {
 }
 
 func TestParse_RejectsLocalFiles(t *testing.T) {
-	before := egress.Current()
-	t.Cleanup(func() { egress.Use(before) })
 	for rawURL, wantText := range map[string]string{
 		"postgresql://u:p@h/d?sslrootcert=/var/run/ca.crt":             "caSecretRef",
 		"postgresql://u:p@h/d?sslcert=/a&sslkey=/b":                    "clientCertificateSecretRef",
@@ -38,19 +36,16 @@ func TestParse_RejectsLocalFiles(t *testing.T) {
 		"postgresql://u:p@h/d?service=x&servicefile=/etc/pg_service":   "is not supported",
 		"postgresql://u:p@/d?host=/var/run/postgresql&sslmode=disable": "is a socket",
 	} {
-		egress.Use(egress.Policy{})
-		_, err := Parse(rawURL)
+		_, err := ParseWith(rawURL, &egress.Policy{})
 		var refused *errclass.Failure
 		if !errors.As(err, &refused) || !strings.Contains(err.Error(), wantText) {
 			t.Errorf("%s: %v", rawURL, err)
 		}
 	}
-	egress.Use(egress.Policy{})
-	if _, err := Parse("postgresql://u:p@h/d?sslrootcert=system&sslmode=verify-full"); err != nil {
+	if _, err := ParseWith("postgresql://u:p@h/d?sslrootcert=system&sslmode=verify-full", &egress.Policy{}); err != nil {
 		t.Error("sslrootcert=system was rejected:", err)
 	}
-	egress.Use(egress.Policy{LocalFiles: true})
-	if _, err := Parse("postgresql://u@/d?host=/var/run/postgresql"); err != nil {
+	if _, err := ParseWith("postgresql://u@/d?host=/var/run/postgresql", &egress.Policy{LocalFiles: true}); err != nil {
 		t.Error("LocalFiles should allow sockets:", err)
 	}
 }

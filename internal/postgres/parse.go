@@ -33,15 +33,6 @@ var (
 	assignment = regexp.MustCompile(`^(?:export )?[A-Z][A-Z0-9_]{0,63}=`)
 )
 
-// Parse returns the Config of a URL without further Options.
-func Parse(raw string) (*Config, error) {
-	settings, err := ParseURL(raw)
-	if err != nil {
-		return nil, err
-	}
-	return NewConfig(settings, Options{})
-}
-
 // ParseURL reads a DATABASE_URL as Symfony's resolve: processor and Doctrine do. It also accepts
 // libpq's host lists and options. Unlike Doctrine, it refuses an unknown option, so that a misspelled
 // sslmode is noticed. The error is an *errclass.Failure and quotes no value of the URL.

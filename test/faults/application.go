@@ -14,6 +14,7 @@ import (
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/test/faults/brokers"
 	"github.com/messaginginbox/operator/test/faults/worker"
+	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/consumer"
 )
 
@@ -60,7 +61,7 @@ func newApplication(ctx context.Context, e *environment, kind brokers.Kind, seed
 }
 
 func (a *application) connect(ctx context.Context, name string) (*pgx.Conn, error) {
-	target, err := postgres.Parse(a.url)
+	target, err := connect.Parse(a.url)
 	if err != nil {
 		return nil, err
 	}

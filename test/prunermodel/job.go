@@ -16,6 +16,7 @@ import (
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
+	"github.com/messaginginbox/operator/test/support/connect"
 )
 
 // applicationName identifies the pruner's sessions.
@@ -71,7 +72,7 @@ func (j job) String() string {
 
 // run prunes in this process.
 func (j job) run(ctx context.Context, progress func(pruner.Progress)) (pruner.Report, error) {
-	config, err := postgres.Parse(j.URL)
+	config, err := connect.Parse(j.URL)
 	if err != nil {
 		return pruner.Report{}, err
 	}

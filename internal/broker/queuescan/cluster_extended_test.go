@@ -9,7 +9,6 @@ import (
 	"github.com/messaginginbox/operator/internal/egress"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/certificates"
-	"github.com/messaginginbox/operator/test/support/dnstest"
 	"github.com/messaginginbox/operator/test/support/hostile"
 	"github.com/messaginginbox/operator/test/support/must"
 )
@@ -99,7 +98,7 @@ func TestScan_RefusesClusterWithTooManyShards(t *testing.T) {
 
 func TestScan_RefusesClusterNodeOutsideAllowedHosts(t *testing.T) {
 	seed := hostile.Run(t, hostile.RedisCluster())["node at 127.0.0.2"]
-	dnstest.Use(t, egress.Policy{AllowedHosts: []string{"127.0.0.1"}}, nil)
-	expectFailure(t, redisTarget(t, "redis://"+seed+"?redis_cluster=1", nil),
-		"the host 127.0.0.2 is not in the manager's --allowed-hosts")
+	target := redisTarget(t, "redis://"+seed+"?redis_cluster=1", nil)
+	target.Dialer.Policy = &egress.Policy{AllowedHosts: []string{"127.0.0.1"}}
+	expectFailure(t, target, "the host 127.0.0.2 is not in the manager's --allowed-hosts")
 }

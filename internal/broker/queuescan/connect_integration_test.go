@@ -63,7 +63,7 @@ func expectIDs(t *testing.T, target Target, want []string) {
 
 func redisTarget(t *testing.T, dsn string, certificate *certificates.Certificate) Target {
 	t.Helper()
-	target, err := NewRedisTarget("failed", dsn, Place{Queue: "failed"})
+	target, err := dialableRedisTarget("failed", dsn, Place{Queue: "failed"})
 	if err == nil && certificate != nil {
 		target.CA = tlscert.ParseCABundle(certificate.CA)
 	}
@@ -128,7 +128,7 @@ func TestScan_FindsStreamLikeSymfony(t *testing.T) {
 		"Unix socket":   server.SocketURL() + "?stream=failed",
 	} {
 		t.Run(name, func(t *testing.T) {
-			expectIDs(t, must.Get(NewRedisTarget("failed", dsn, Place{})).Or(t), ids)
+			expectIDs(t, must.Get(dialableRedisTarget("failed", dsn, Place{})).Or(t), ids)
 		})
 	}
 }
@@ -173,7 +173,7 @@ func TestScan_ExplainsRedisFailures(t *testing.T) {
 		"not a sentinel":      {"redis://" + at + "/failed?sentinel=mymaster", "is not a sentinel: use the Sentinel port"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			expectFailure(t, must.Get(NewRedisTarget("failed", test.dsn, Place{})).Or(t), at, test.want)
+			expectFailure(t, must.Get(dialableRedisTarget("failed", test.dsn, Place{})).Or(t), at, test.want)
 		})
 	}
 	t.Run("TLS on a plaintext port", func(t *testing.T) {

@@ -60,7 +60,7 @@ func explainNetwork(target Target, err error) error {
 		refused    *egress.RefusedError
 		response   *egress.ResponseError
 	)
-	advice := func(general string) string { return egress.Current().UnreachableAdvice(target.hostname(), general) }
+	advice := func(general string) string { return target.Dialer.UnreachableAdvice(target.hostname(), general) }
 	where := target.Server()
 	if errors.As(err, &node) {
 		err = node.cause

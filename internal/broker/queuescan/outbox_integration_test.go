@@ -104,7 +104,7 @@ func TestReadOutboxes_CountsDueAndUnacknowledgedRedisMessages(t *testing.T) {
 	ctx := t.Context()
 	broker := brokers.RunRedis(t)
 	client := brokers.Dial(t, broker.URL())
-	target := must.Get(NewRedisTarget("outbox", broker.URL()+"/events", Place{})).Or(t)
+	target := must.Get(dialableRedisTarget("outbox", broker.URL()+"/events", Place{})).Or(t)
 	target.timeout = time.Minute
 	expect := func(want, state string) {
 		t.Helper()

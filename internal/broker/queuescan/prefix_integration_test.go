@@ -114,7 +114,7 @@ func TestQueueOwners_RequiresEveryNameInTheTable(t *testing.T) {
 	owners := queueOwners([]Target{outbox, elsewhere, failed}, failed)
 	must.EqualList(t, slices.Sorted(maps.Keys(owners)), []string{"failed", "outbox"})
 
-	stream := must.Get(NewRedisTarget("failed", "redis://localhost/failed", Place{Queue: "failed"})).Or(t)
+	stream := must.Get(dialableRedisTarget("failed", "redis://localhost/failed", Place{Queue: "failed"})).Or(t)
 	must.Equal(t, queueOwners([]Target{stream}, stream) == nil, true)
 }
 

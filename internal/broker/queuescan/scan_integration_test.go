@@ -192,7 +192,7 @@ func TestScan_RefusesToGuessStream(t *testing.T) {
 	must.Succeed(t, client.XAdd(t.Context(), entry).Err())
 	server := "redis://" + client.Options().Addr
 	target := func(url string, place Place) Target {
-		return must.Get(NewRedisTarget("failed", url, place)).Or(t)
+		return must.Get(dialableRedisTarget("failed", url, place)).Or(t)
 	}
 
 	for _, url := range []string{server, server + "/messages", server + "/messages/symfony", server + "?stream=messages"} {
@@ -209,7 +209,7 @@ func TestScan_RefusesToGuessStream(t *testing.T) {
 func TestScan_FailsOnUnreadableQueue(t *testing.T) {
 	failed, conn := newTable(t)
 	pgtest.Execute(t, conn, `DROP TABLE messenger_messages`)
-	down := must.Get(NewRedisTarget("failed", "redis://:hunter2@127.0.0.1:1/failed", Place{})).Or(t)
+	down := must.Get(dialableRedisTarget("failed", "redis://:hunter2@127.0.0.1:1/failed", Place{})).Or(t)
 	expectFailure(t, failed, `has no table "messenger_messages"`)
 	expectFailure(t, down, "127.0.0.1:1: the connection was refused")
 }

@@ -53,9 +53,9 @@ func TestScan_FindsMasterThroughSentinels(t *testing.T) {
 	})
 	t.Run("master outside the allowed hosts", func(t *testing.T) {
 		const name = "sentinel.example.test"
-		dnstest.Use(t, egress.Policy{AllowedHosts: []string{name}}, map[string]string{name: "127.0.0.1"})
-		expectFailure(t, redisTarget(t, "redis://"+strings.Replace(at, "127.0.0.1", name, 1)+"?sentinel=mymaster", nil),
-			"the master mymaster at "+master.Address(), "--allowed-hosts")
+		target := redisTarget(t, "redis://"+strings.Replace(at, "127.0.0.1", name, 1)+"?sentinel=mymaster", nil)
+		target.Dialer.Policy = dnstest.InPod(t, egress.Policy{AllowedHosts: []string{name}}, map[string]string{name: "127.0.0.1"})
+		expectFailure(t, target, "the master mymaster at "+master.Address(), "--allowed-hosts")
 	})
 }
 

@@ -52,7 +52,7 @@ type Target struct {
 	timeout         time.Duration    // redisTimeout, except in tests
 }
 
-// Access holds the parts of a Redis connection that do not come from its URL. All are optional.
+// Access holds the parts of a Redis connection that do not come from its URL. Only Dialer is required.
 type Access struct {
 	Dialer    egress.Dialer
 	CA        *tlscert.CABundle

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -71,10 +72,17 @@ func dsnForms(schemes ...string) []string {
 	return forms
 }
 
+// dialableRedisTarget is NewRedisTarget with an egress policy.
+func dialableRedisTarget(name, url string, place Place) (Target, error) {
+	target, err := NewRedisTarget(name, url, place)
+	target.Dialer.Policy = connect.Policy()
+	return target, err
+}
+
 // scanOutput returns all printable text about a Redis server that is down, or the error of NewRedisTarget.
 func scanOutput(t *testing.T, url string) string {
 	t.Helper()
-	target, err := NewRedisTarget("orders", url, Place{})
+	target, err := dialableRedisTarget("orders", url, Place{})
 	if err != nil {
 		return err.Error()
 	}

@@ -13,7 +13,6 @@ import (
 
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/inbox/drill"
-	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/symfony"
@@ -23,7 +22,7 @@ import (
 const victimURL = "DRILL_VICTIM_URL"
 
 func runChildDrill(url string) int {
-	config, err := postgres.Parse(url)
+	config, err := connect.Parse(url)
 	if err != nil {
 		fmt.Println(err)
 		return 1

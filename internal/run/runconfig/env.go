@@ -12,6 +12,7 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/credentials"
+	"github.com/messaginginbox/operator/internal/egress"
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/tlscert"
@@ -76,12 +77,13 @@ func AllowsFallback(spec *v1alpha1.MessagingInboxSpec) bool {
 type EnvConnections struct {
 	env      Env
 	declared v1alpha1.DatabaseSpec
+	dialer   egress.Dialer
 }
 
 // ForCLI returns the connections of a command. They obey the sslMode and caSecretRef of declared, which is
-// the zero value without a manifest.
+// the zero value without a manifest. The URLs are the user's own, so they may name local files.
 func (e Env) ForCLI(declared v1alpha1.DatabaseSpec) EnvConnections {
-	return EnvConnections{env: e, declared: declared}
+	return EnvConnections{env: e, declared: declared, dialer: egress.Dialer{Policy: &egress.Policy{LocalFiles: true}}}
 }
 
 // Database returns the connection settings of the inbox's database.
@@ -137,7 +139,7 @@ func (c EnvConnections) resolver() credentials.Resolver {
 	spec.CASecretRef, spec.ClientCertificateSecretRef = c.env.certificates(DatabasePrefix, c.declared.CASecretRef != nil)
 	return credentials.Resolver{
 		Spec: spec, Read: c.env.read, Describe: describeVariable, DatabaseVariables: tlsVariables(DatabasePrefix),
-		Now: time.Now(),
+		Dialer: c.dialer, Now: time.Now(),
 	}
 }
 

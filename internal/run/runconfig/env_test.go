@@ -22,5 +22,5 @@ func TestConnections_IgnoresApplicationURLInJob(t *testing.T) {
 	t.Setenv("INBOX_DATABASE_URL", "") // restores the variable after the test
 	must.Succeed(t, os.Unsetenv("INBOX_DATABASE_URL"))
 
-	must.Get(Config{}.Connections(t.TempDir()).Database()).Fails(t, "INBOX_DATABASE_URL is unset or empty")
+	must.Get(Config{}.Connections(t.TempDir(), nil).Database()).Fails(t, "INBOX_DATABASE_URL is unset or empty")
 }

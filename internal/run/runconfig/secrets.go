@@ -9,6 +9,7 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/credentials"
+	"github.com/messaginginbox/operator/internal/egress"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
@@ -25,10 +26,11 @@ type Connections interface {
 }
 
 // Connections reads the Secrets that are mounted in dir, or the environment if c references none.
-func (c Config) Connections(dir string) Connections {
+func (c Config) Connections(dir string, policy *egress.Policy) Connections {
+	dialer := egress.Dialer{Policy: policy}
 	if c.Database == nil {
 		// A webhook may have injected an unrelated DATABASE_URL.
-		return EnvConnections{env: ProcessEnv().WithoutFallback()}
+		return EnvConnections{env: ProcessEnv().WithoutFallback(), dialer: dialer}
 	}
 	keys := c.SecretKeys()
 	read := func(secret string) (map[string][]byte, error) {
@@ -45,7 +47,7 @@ func (c Config) Connections(dir string) Connections {
 		}
 		return data, nil
 	}
-	return mounted{config: c, resolver: credentials.Resolver{Spec: *c.Database, Read: read, Now: time.Now()}}
+	return mounted{config: c, resolver: credentials.Resolver{Spec: *c.Database, Read: read, Dialer: dialer, Now: time.Now()}}
 }
 
 // SecretKeys returns the keys that the run may read, by Secret name. c.Database must be set.

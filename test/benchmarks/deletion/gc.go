@@ -12,8 +12,8 @@ import (
 
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
-	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
+	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
@@ -169,7 +169,7 @@ func (b *benchmark) passDay(ctx context.Context, conn *pgx.Conn, s setup) error 
 	if _, err = conn.Exec(ctx, gcSQL, ago(s.gcRetention)); err != nil || !s.operator {
 		return err
 	}
-	config, err := postgres.Parse(b.server.URL("postgres"))
+	config, err := connect.Parse(b.server.URL("postgres"))
 	if err != nil {
 		return err
 	}

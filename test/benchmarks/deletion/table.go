@@ -9,6 +9,7 @@ import (
 
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
+	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/consumer"
 	"github.com/messaginginbox/operator/test/symfony"
 )
@@ -77,7 +78,7 @@ func (b *benchmark) exec(ctx context.Context, database string, statements ...str
 }
 
 func (b *benchmark) connect(ctx context.Context, database string) (*pgx.Conn, error) {
-	config, err := postgres.Parse(b.server.URL(database))
+	config, err := connect.Parse(b.server.URL(database))
 	if err != nil {
 		return nil, err
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/consumer"
 )
 
@@ -55,7 +56,7 @@ func (a Address) Open(ctx context.Context, queue string) (consumer.Broker, error
 }
 
 func (a Address) openDoctrine(ctx context.Context, queue string) (consumer.Broker, error) {
-	target, err := postgres.Parse(a.URL)
+	target, err := connect.Parse(a.URL)
 	if err != nil {
 		return nil, err
 	}

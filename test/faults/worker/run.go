@@ -15,6 +15,7 @@ import (
 
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/test/faults/external"
+	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/consumer"
 )
 
@@ -72,7 +73,7 @@ type session struct {
 }
 
 func (s *session) open(ctx context.Context) error {
-	target, err := postgres.Parse(s.config.DatabaseURL)
+	target, err := connect.Parse(s.config.DatabaseURL)
 	if err != nil {
 		return err
 	}

@@ -7,14 +7,27 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/messaginginbox/operator/internal/egress"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-// Config parses a database URL as the operator does.
+// Policy returns an egress policy that allows the test servers, their sockets and their certificate files.
+func Policy() *egress.Policy { return &egress.Policy{LocalFiles: true} }
+
+// Parse parses a database URL as the CLI does.
+func Parse(url string) (*postgres.Config, error) {
+	settings, err := postgres.ParseURL(url)
+	if err != nil {
+		return nil, err
+	}
+	return postgres.NewConfig(settings, postgres.Options{Dialer: egress.Dialer{Policy: Policy()}})
+}
+
+// Config is like Parse, but fails the test on an error.
 func Config(t testing.TB, url string) *postgres.Config {
 	t.Helper()
-	return must.Get(postgres.Parse(url)).Or(t)
+	return must.Get(Parse(url)).Or(t)
 }
 
 // Open opens a connection that is closed at the end of the test.

@@ -8,6 +8,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/test/support/connect"
 )
 
 // pollInterval is how long an idle worker sleeps, like Symfony's --sleep option.
@@ -118,7 +119,7 @@ func (s Shop) Stats(ctx context.Context) (stats Stats, err error) {
 
 // withConnection connects, creates the shop's tables, calls work and disconnects.
 func (s Shop) withConnection(ctx context.Context, work func(*Doctrine, *pgx.Conn) error) error {
-	target, err := postgres.Parse(s.DatabaseURL)
+	target, err := connect.Parse(s.DatabaseURL)
 	if err != nil {
 		return err
 	}

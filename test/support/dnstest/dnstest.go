@@ -18,10 +18,9 @@ import (
 const ResolvConf = "nameserver 10.96.0.10\n" +
 	"search manager.svc.cluster.local svc.cluster.local cluster.local node.test\noptions ndots:5\n"
 
-// Use installs policy, for the duration of the test, as in a pod with ResolvConf. records maps names
-// to IPv4 addresses, separated by commas; any other value makes the server fail. The test must not be
-// parallel.
-func Use(t *testing.T, policy egress.Policy, records map[string]string) {
+// InPod returns policy as in a pod with ResolvConf, whose DNS server runs until the end of the test.
+// records maps names to IPv4 addresses, separated by commas; any other value makes the server fail.
+func InPod(t *testing.T, policy egress.Policy, records map[string]string) *egress.Policy {
 	t.Helper()
 	server := must.Get(new(net.ListenConfig).ListenPacket(t.Context(), "udp", "127.0.0.1:0")).Or(t)
 	must.Cleanup(t, server.Close)
@@ -30,9 +29,7 @@ func Use(t *testing.T, policy egress.Policy, records map[string]string) {
 	policy.Resolver = &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, "udp", server.LocalAddr().String())
 	}}
-	previous := egress.Current()
-	egress.Use(policy)
-	t.Cleanup(func() { egress.Use(previous) })
+	return &policy
 }
 
 func serve(server net.PacketConn, records map[string]string) {
