@@ -29,7 +29,7 @@ type CABundle struct {
 var bundleCache sync.Map // digest -> weak.Pointer[CABundle]
 
 // ParseCABundle parses PEM data, and returns nil if it contains no certificate. Equal bundles share
-// one value, because hundreds of connections may use the same large bundle.
+// one value, because a run holds the connection settings of all its queues, which may be hundreds.
 func ParseCABundle(encoded []byte) *CABundle {
 	sum := sha256.Sum256(encoded)
 	digest := hex.EncodeToString(sum[:])
