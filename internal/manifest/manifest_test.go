@@ -301,7 +301,7 @@ func TestParse_ShowsValidDurationForYearsAndBareNumbers(t *testing.T) {
 	} {
 		for value, want := range map[string]string{
 			"1y": "a duration such as", "1.5": "a duration such as",
-			"31536000": "write 365d", `"31536000"`: "write 365d", "300": "write 5m", "0": "write 0s",
+			"31536000": "write 365d", `"31536000"`: "write 365d", "3600": "write 1h", "0": "write 0s",
 		} {
 			content := manifestWith(strings.Replace(spec, "VALUE", value, 1))
 			_, err := Parse("shop.yaml", content)

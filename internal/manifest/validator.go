@@ -104,15 +104,21 @@ func (v *validator) admit(object *unstructured.Unstructured) field.ErrorList {
 	return append(errs, violated...)
 }
 
-// offerUnit rewrites the error for a duration that is a bare number. Symfony's retention is in seconds, so
-// such a value was probably copied from there.
+// offerUnit rewrites the error for a duration that is a bare number. Such a value was probably copied from
+// Symfony's settings, which are in seconds. But a small number for an age means days.
 func offerUnit(violation *field.Error) {
 	value, _ := violation.BadValue.(string)
-	seconds, err := strconv.ParseUint(value, 10, 32)
+	number, err := strconv.ParseUint(value, 10, 32)
 	if err != nil {
 		return
 	}
-	violation.Detail = "needs a unit; if the value is in seconds, write " + display.Duration(time.Duration(seconds)*time.Second)
+	inSeconds := time.Duration(number) * time.Second
+	isAge := strings.HasPrefix(violation.Field, "spec.retention.") || strings.HasSuffix(violation.Field, ".maxAge")
+	if isAge && number > 0 && inSeconds < time.Hour {
+		violation.Detail = fmt.Sprintf("needs a unit; if the value is in days, write %dd", number)
+		return
+	}
+	violation.Detail = "needs a unit; if the value is in seconds, write " + display.Duration(inSeconds)
 }
 
 // quoteDurations turns each number in a duration field into a string, and returns the changed value.
