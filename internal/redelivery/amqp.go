@@ -30,23 +30,21 @@ const (
 	missedHeartbeats int64 = 3
 )
 
-func init() {
-	register(AMQP, kind{
-		redelivery: func(t Transport) part {
-			if t.HandlesRedelivered {
-				return known(connectionLoss(t))
-			}
-			// Symfony rejects a redelivered message and resends it through the retry strategy, so
-			// handlers receive it one retry delay later.
-			return known(connectionLoss(t)).plus(firstRetryDelay(t))
-		},
-		retryDelays: strategyDelays,
-		// Each distinct delay needs a queue. Since 8.2, Symfony rounds delays to use fewer queues.
-		rounding: rounding{
-			delay: twoDigits, total: func(all time.Duration, _ int64) time.Duration { return add(all, add(all, 9)/10) },
-		},
-		settings: []*Definition{Heartbeat, ConsumerTimeout},
-	})
+var amqpKind = kind{
+	redelivery: func(t Transport, k kind) part {
+		if t.HandlesRedelivered {
+			return known(connectionLoss(t))
+		}
+		// Symfony rejects a redelivered message and resends it through the retry strategy, so
+		// handlers receive it one retry delay later.
+		return known(connectionLoss(t)).plus(firstRetryDelay(t, k))
+	},
+	retryDelays: strategyDelays,
+	// Each distinct delay needs a queue. Since 8.2, Symfony rounds delays to use fewer queues.
+	rounding: rounding{
+		delay: twoDigits, total: func(all time.Duration, _ int64) time.Duration { return add(all, add(all, 9)/10) },
+	},
+	settings: []*Definition{Heartbeat, ConsumerTimeout},
 }
 
 // connectionLoss returns how long RabbitMQ can hold a message for a hung or unreachable worker.
@@ -69,10 +67,10 @@ func connectionLoss(t Transport) Setting {
 // firstRetryDelay returns the delay with which Symfony resends a message that RabbitMQ redelivered.
 // It is 0 without retries, because a redelivered message then moves directly to the failure
 // transport.
-func firstRetryDelay(t Transport) part {
+func firstRetryDelay(t Transport, k kind) part {
 	if t.Retry.Service != "" {
-		return serviceDelays(t)
+		return serviceDelays(t, k)
 	}
-	slowest := backoffOf(t)
+	slowest := backoffOf(t, k)
 	return known(slowest.total(min(slowest.retries, 1)))
 }

@@ -12,7 +12,7 @@ import (
 )
 
 func delaysOf(strategy RetryStrategy) time.Duration {
-	return strategyDelays(Transport{Type: Beanstalkd, Retry: strategy}).known.Value
+	return retryDelays(Transport{Type: Beanstalkd, Retry: strategy}).known.Value
 }
 
 // Since Symfony 8.2 amqp rounds each delay up to two significant digits, after the cap.
@@ -46,7 +46,7 @@ func TestBackoff_RoundsAMQPDelaysUp(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			must.Equal(t, strategyDelays(Transport{Type: AMQP, Retry: test.strategy}).known.Value, test.want)
+			must.Equal(t, retryDelays(Transport{Type: AMQP, Retry: test.strategy}).known.Value, test.want)
 		})
 	}
 	first := redelivery(Transport{
@@ -165,7 +165,7 @@ func TestBackoff_OverflowRequiresMaxDelay(t *testing.T) {
 	}
 	for name, strategy := range tests {
 		t.Run(name, func(t *testing.T) {
-			got := strategyDelays(Transport{Type: Redis, Path: "spec.transports[orders]", Retry: strategy})
+			got := retryDelays(Transport{Type: Redis, Path: "spec.transports[orders]", Retry: strategy})
 			if len(got.missing) != 1 || got.missing[0] != "spec.transports[orders].redelivery.retryStrategy.maxDelay" {
 				t.Errorf("got %+v", got)
 			}

@@ -12,11 +12,9 @@ var TTR = &Definition{
 	In:      func(t *Transport) *Setting { return &t.TTR },
 }
 
-func init() {
-	register(Beanstalkd, kind{
-		redelivery:  func(t Transport) part { return known(TTR.of(t)) },
-		retryDelays: strategyDelays,
-		settings:    []*Definition{TTR},
-		ackTimeout:  TTR,
-	})
+var beanstalkdKind = kind{
+	redelivery:  func(t Transport, _ kind) part { return known(TTR.of(t)) },
+	retryDelays: strategyDelays,
+	settings:    []*Definition{TTR},
+	ackTimeout:  TTR,
 }

@@ -20,15 +20,13 @@ var CheckDelayedInterval = &Definition{
 // pollingSlack is how late a doctrine worker may run its check, as measured with real workers.
 const pollingSlack = 2 * time.Second
 
-func init() {
-	register(Doctrine, kind{
-		redelivery: func(t Transport) part {
-			return known(RedeliverTimeout.of(t).plus(CheckDelayedInterval.of(t)).plus(byDefault(pollingSlack)))
-		},
-		retryDelays: func(t Transport) part { return strategyDelays(t).plus(delayedWakeUps(t)) },
-		settings:    []*Definition{RedeliverTimeout, CheckDelayedInterval},
-		ackTimeout:  RedeliverTimeout,
-	})
+var doctrineKind = kind{
+	redelivery: func(t Transport, _ kind) part {
+		return known(RedeliverTimeout.of(t).plus(CheckDelayedInterval.of(t)).plus(byDefault(pollingSlack)))
+	},
+	retryDelays: func(t Transport, k kind) part { return strategyDelays(t, k).plus(delayedWakeUps(t)) },
+	settings:    []*Definition{RedeliverTimeout, CheckDelayedInterval},
+	ackTimeout:  RedeliverTimeout,
 }
 
 // delayedWakeUps returns the extra retry delay of Doctrine on PostgreSQL. Workers are not notified

@@ -4,4 +4,4 @@ package redelivery
 // redeliver.
 const InMemory Type = "inMemory"
 
-func init() { register(InMemory, kind{retryDelays: noDelay}) }
+var inMemoryKind = kind{retryDelays: func(Transport, kind) part { return noDelay() }}

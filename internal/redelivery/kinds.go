@@ -9,14 +9,14 @@ import (
 // Type is the kind of broker behind a transport. Any other value is treated as Custom.
 type Type string
 
-// kind describes one transport type. Each type registers itself in its own file; no other code in
-// this package branches on the type.
+// kind describes one transport type. No other code in this package branches on the type. The formulas
+// take their kind as an argument, because looking it up in kinds would be an initialization cycle.
 type kind struct {
 	// redelivery returns R, the maximum time from a commit whose acknowledgement is lost until a
 	// running worker receives the message again. It is nil for types without a broker.
-	redelivery func(Transport) part
+	redelivery func(Transport, kind) part
 	// retryDelays returns D, the maximum total retry delay, including the transport's overhead.
-	retryDelays func(Transport) part
+	retryDelays func(Transport, kind) part
 	// longestDelay is the broker's limit on a single delay. 0 means no limit.
 	longestDelay time.Duration
 	// rounding is how the transport rounds each delay up.
@@ -32,9 +32,18 @@ type kind struct {
 	ackTimeout *Definition
 }
 
-var kinds = Registry[kind]{}
-
-func register(t Type, k kind) { kinds.Add(t, k) }
+var kinds = Registry[kind]{
+	AmpSQL:     ampSQLKind,
+	AMQP:       amqpKind,
+	Beanstalkd: beanstalkdKind,
+	Custom:     customKind,
+	Doctrine:   doctrineKind,
+	InMemory:   inMemoryKind,
+	MongoDB:    mongoDBKind,
+	Redis:      redisKind,
+	SQS:        sqsKind,
+	Sync:       syncKind,
+}
 
 func kindOf(t Type) kind {
 	if known, found := kinds[t]; found {
@@ -81,24 +90,22 @@ func (t Transport) forwards() bool {
 
 // redelivery returns the maximum time until a message whose acknowledgement was lost is redelivered
 // (R in the package documentation). The transport must have a broker.
-func redelivery(t Transport) part { return kindOf(t.Type).redelivery(t) }
+func redelivery(t Transport) part {
+	k := kindOf(t.Type)
+	return k.redelivery(t, k)
+}
 
-func retryDelays(t Transport) part { return kindOf(t.Type).retryDelays(t) }
+func retryDelays(t Transport) part {
+	k := kindOf(t.Type)
+	return k.retryDelays(t, k)
+}
 
-func noDelay(Transport) part { return known(byDefault(time.Duration(0))) }
+func noDelay() part { return known(byDefault(time.Duration(0))) }
 
 func windowField(t Transport) string { return t.Path + ".redelivery.window" }
 
-// Registry holds one value per transport type. Each type adds itself in its own file.
+// Registry holds one value per transport type.
 type Registry[Kind any] map[Type]Kind
-
-// Add registers the value for a type. It panics if the type is already registered.
-func (r Registry[Kind]) Add(t Type, k Kind) {
-	if _, twice := r[t]; twice {
-		panic("the transport type " + string(t) + " is registered twice")
-	}
-	r[t] = k
-}
 
 // Types returns the registered types in alphabetical order.
 func (r Registry[Kind]) Types() []Type { return slices.Sorted(maps.Keys(r)) }

@@ -37,12 +37,3 @@ func TestAckTimeout_IsSettingOfType(t *testing.T) {
 		}
 	}
 }
-
-func TestRegistry_RejectsDuplicateType(t *testing.T) {
-	defer func() {
-		if recover() == nil {
-			t.Error("a second file for a type replaced the first")
-		}
-	}()
-	register(AMQP, kind{})
-}

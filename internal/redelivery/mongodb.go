@@ -3,11 +3,9 @@ package redelivery
 // MongoDB is the MongoDB transport.
 const MongoDB Type = "mongodb"
 
-func init() {
-	register(MongoDB, kind{
-		redelivery:  func(t Transport) part { return known(RedeliverTimeout.of(t)) },
-		retryDelays: strategyDelays,
-		settings:    []*Definition{RedeliverTimeout},
-		ackTimeout:  RedeliverTimeout,
-	})
+var mongoDBKind = kind{
+	redelivery:  func(t Transport, _ kind) part { return known(RedeliverTimeout.of(t)) },
+	retryDelays: strategyDelays,
+	settings:    []*Definition{RedeliverTimeout},
+	ackTimeout:  RedeliverTimeout,
 }

@@ -16,16 +16,14 @@ var ClaimInterval = &Definition{
 // predicted.
 const DefaultMaxPending int64 = 100
 
-func init() {
-	register(Redis, kind{
-		redelivery: func(t Transport) part {
-			// Workers claim only the oldest pending entry, once per interval. A slow entry therefore
-			// blocks all later entries, even while workers are idle.
-			oneEntry := ClaimInterval.of(t).plus(t.MaxHandlerTime.or(DefaultMaxHandlerTime))
-			return known(RedeliverTimeout.of(t).plus(oneEntry.times(t.MaxPending.or(DefaultMaxPending))))
-		},
-		retryDelays: strategyDelays,
-		settings:    []*Definition{RedeliverTimeout, ClaimInterval},
-		ackTimeout:  RedeliverTimeout,
-	})
+var redisKind = kind{
+	redelivery: func(t Transport, _ kind) part {
+		// Workers claim only the oldest pending entry, once per interval. A slow entry therefore
+		// blocks all later entries, even while workers are idle.
+		oneEntry := ClaimInterval.of(t).plus(t.MaxHandlerTime.or(DefaultMaxHandlerTime))
+		return known(RedeliverTimeout.of(t).plus(oneEntry.times(t.MaxPending.or(DefaultMaxPending))))
+	},
+	retryDelays: strategyDelays,
+	settings:    []*Definition{RedeliverTimeout, ClaimInterval},
+	ackTimeout:  RedeliverTimeout,
 }

@@ -1,11 +1,11 @@
 package redelivery
 
 // strategyDelays returns the maximum total delay of the transport's retry strategy.
-func strategyDelays(t Transport) part {
+func strategyDelays(t Transport, k kind) part {
 	if t.Retry.Service != "" {
-		return serviceDelays(t)
+		return serviceDelays(t, k)
 	}
-	slowest := backoffOf(t)
+	slowest := backoffOf(t, k)
 	total := slowest.total(slowest.retries)
 	if total.Value == overflow {
 		return known(total).plus(unknown(retryField(t, "maxDelay")))
@@ -13,12 +13,12 @@ func strategyDelays(t Transport) part {
 	return known(total)
 }
 
-func serviceDelays(t Transport) part {
+func serviceDelays(t Transport, k kind) part {
 	if !t.Retry.MaxTotal.IsSet() {
 		return unknown(retryField(t, "maxTotal"))
 	}
 	total := t.Retry.MaxTotal.or(0)
-	if rounded := kindOf(t.Type).rounding.total; rounded != nil {
+	if rounded := k.rounding.total; rounded != nil {
 		total.Value = rounded(total.Value, t.Retry.MaxRetries.or(DefaultMaxRetries).Value)
 	}
 	return known(total)
@@ -28,7 +28,7 @@ func retryField(t Transport, field string) string {
 	return t.Path + ".redelivery.retryStrategy." + field
 }
 
-func backoffOf(t Transport) backoff {
+func backoffOf(t Transport, k kind) backoff {
 	retries := t.Retry.MaxRetries.or(DefaultMaxRetries)
 	delay := t.Retry.Delay.or(DefaultDelay)
 	maxDelay := t.Retry.MaxDelay.or(DefaultMaxDelay)
@@ -36,7 +36,7 @@ func backoffOf(t Transport) backoff {
 	jitter := ratio(t.Retry.Jitter, DefaultJitter)
 
 	limit := maxDelay.Value
-	if longest := kindOf(t.Type).longestDelay; longest > 0 && (limit == 0 || limit > longest) {
+	if longest := k.longestDelay; longest > 0 && (limit == 0 || limit > longest) {
 		limit = longest
 	}
 	return backoff{
@@ -45,7 +45,7 @@ func backoffOf(t Transport) backoff {
 		limit:      wholeMilliseconds(limit),
 		multiplier: max(multiplier.Value, One),
 		jitter:     jitter.Value,
-		rounding:   kindOf(t.Type).rounding,
+		rounding:   k.rounding,
 		origin:     derivedOrigin(retries.Origin, delay.Origin, maxDelay.Origin, multiplier.Origin, jitter.Origin),
 	}
 }

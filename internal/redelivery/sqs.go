@@ -19,19 +19,17 @@ var VisibilityTimeout = &Definition{
 // (Messenger/Bridge/AmazonSqs/Transport/Connection.php).
 const maxBufferedAhead int64 = 9
 
-func init() {
-	register(SQS, kind{
-		redelivery: func(t Transport) part {
-			inBuffer := t.MaxHandlerTime.or(DefaultMaxHandlerTime).times(byDefault(maxBufferedAhead))
-			return known(VisibilityTimeout.of(t).plus(inBuffer))
-		},
-		retryDelays:  strategyDelays,
-		longestDelay: 15 * time.Minute,
-		// SQS delays are whole seconds, and Symfony rounds up (AmazonSqsSender.php).
-		rounding: rounding{delay: wholeSeconds, total: func(all time.Duration, retries int64) time.Duration {
-			return add(all, multiply(time.Second, retries))
-		}},
-		settings:   []*Definition{VisibilityTimeout},
-		ackTimeout: VisibilityTimeout,
-	})
+var sqsKind = kind{
+	redelivery: func(t Transport, _ kind) part {
+		inBuffer := t.MaxHandlerTime.or(DefaultMaxHandlerTime).times(byDefault(maxBufferedAhead))
+		return known(VisibilityTimeout.of(t).plus(inBuffer))
+	},
+	retryDelays:  strategyDelays,
+	longestDelay: 15 * time.Minute,
+	// SQS delays are whole seconds, and Symfony rounds up (AmazonSqsSender.php).
+	rounding: rounding{delay: wholeSeconds, total: func(all time.Duration, retries int64) time.Duration {
+		return add(all, multiply(time.Second, retries))
+	}},
+	settings:   []*Definition{VisibilityTimeout},
+	ackTimeout: VisibilityTimeout,
 }

@@ -4,15 +4,13 @@ package redelivery
 // them or send them to a failure transport.
 const Sync Type = "sync"
 
-func init() {
-	register(Sync, kind{
-		retryDelays: func(t Transport) part {
-			if t.SyncRetry {
-				return strategyDelays(t)
-			}
-			return noDelay(t)
-		},
-		redelivers: func(t Transport) bool { return t.SyncRetry || t.SyncFailureTransport },
-		forwards:   func(t Transport) bool { return t.SyncFailureTransport },
-	})
+var syncKind = kind{
+	retryDelays: func(t Transport, k kind) part {
+		if t.SyncRetry {
+			return strategyDelays(t, k)
+		}
+		return noDelay()
+	},
+	redelivers: func(t Transport) bool { return t.SyncRetry || t.SyncFailureTransport },
+	forwards:   func(t Transport) bool { return t.SyncFailureTransport },
 }

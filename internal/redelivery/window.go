@@ -136,7 +136,7 @@ func (w *Window) addHop(t, hop Transport, role hopRole) {
 	retries := retryDelays(hop)
 	if hop.renewed { // Scans also see a message that waits for a delayed retry.
 		waits = false
-		retries = noDelay(hop)
+		retries = noDelay()
 	}
 	if hop.Window.IsSet() {
 		w.add(hop, Term{Name: TermDeclaredWindow, Transport: name}, declaredWindow(t, hop, retries, role == ownHop, waits))
