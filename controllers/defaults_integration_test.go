@@ -4,6 +4,7 @@ package controllers
 
 import (
 	"testing"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -21,7 +22,7 @@ func minimalInbox(t *testing.T) *v1alpha1.MessagingInbox {
 		ObjectMeta: metav1.ObjectMeta{Namespace: newNamespace(t), Name: "orders"},
 		Spec: v1alpha1.MessagingInboxSpec{
 			Database:   v1alpha1.DatabaseSpec{SecretRef: v1alpha1.SecretKeyReference{Name: "database"}},
-			Retention:  v1alpha1.RetentionSpec{ApplicationPeriod: "365d"},
+			Retention:  v1alpha1.RetentionSpec{ApplicationPeriod: v1alpha1.NewDuration(365 * 24 * time.Hour)},
 			Transports: []v1alpha1.Transport{{Name: "orders", Type: v1alpha1.TransportAMQP}},
 		},
 	}
@@ -46,7 +47,7 @@ kind: MessagingInbox
 metadata: {name: orders}
 spec:
   database: {secretRef: {name: database}}
-  retention: {applicationPeriod: 365d}
+  retention: {applicationPeriod: 8760h0m0s} # as Go encodes a year
   transports: [{name: orders, type: amqp}]`), written))
 	written.SetNamespace(newNamespace(t))
 	want := createAndReadSpec(t, written)

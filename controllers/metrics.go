@@ -61,9 +61,7 @@ func snapshotOf(d *policy.Decision, now time.Time) *metrics.Snapshot {
 	if snapshot.Renewal.LastScan.IsZero() && renewed != nil {
 		snapshot.Renewal.PendingSince = renewed.LastTransitionTime.Time
 	}
-	if period := inbox.Spec.Retention.ApplicationPeriod; period != v1alpha1.ApplicationNeverDeletes {
-		snapshot.ApplicationPeriod = new(period.Duration())
-	}
+	snapshot.ApplicationPeriod = new(inbox.Spec.Retention.GetApplicationPeriod())
 	if evaluated := status.Retention; evaluated != nil {
 		snapshot.Required = duration(evaluated.Required)
 		snapshot.PruneAfter = duration(evaluated.PruneAfter)

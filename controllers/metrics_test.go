@@ -137,7 +137,7 @@ func TestRenewalSnapshot_ExpectsScheduledPauseThatEndsBeforeDeadline(t *testing.
 			{Name: "orders", Type: v1alpha1.TransportDoctrine, FailureTransport: "failed"},
 			{Name: "failed", Type: v1alpha1.TransportDoctrine, Inbox: new(false)},
 		},
-		Retention: v1alpha1.RetentionSpec{ApplicationPeriod: "7d"},
+		Retention: v1alpha1.RetentionSpec{ApplicationPeriod: v1alpha1.NewDuration(7 * 24 * time.Hour)},
 	}}
 	inbox.Spec.Pruning.Schedule, inbox.Spec.Pruning.TimeZone = "*/15 7-19 * * 1-5", "UTC"
 	for deadline, want := range map[time.Duration]time.Duration{70 * time.Hour: 61 * time.Hour, 50 * time.Hour: 2 * time.Hour} {

@@ -49,7 +49,7 @@ func TestTable_DetectsApplicationPurge(t *testing.T) {
 	for owner, policy := range tableOwners {
 		t.Run(owner, func(t *testing.T) {
 			t.Parallel()
-			mustDetectPurge(t, newOwned(t, "retention: {period: 336h, applicationPeriod: Never}\n  pruning: {schedule: '@yearly'}"+policy))
+			mustDetectPurge(t, newOwned(t, "retention: {period: 336h, applicationPeriod: 3650d}\n  pruning: {schedule: '@yearly'}"+policy))
 		})
 	}
 }
@@ -85,7 +85,7 @@ func mustDetectPurge(t *testing.T, s *harness) {
 	must.Equal(t, s.inbox.ResourceVersion, version, "a restart changed the status:", describe(s.inbox))
 
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
-		spec.Retention.ApplicationPeriod = "167h"
+		spec.Retention.ApplicationPeriod = v1alpha1.NewDuration(167 * time.Hour)
 	})
 	s.step(t)
 	s.mustBeSafe(t)

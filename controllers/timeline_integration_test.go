@@ -95,7 +95,7 @@ func newUnmanagedTimeline(t *testing.T, spec string) *timeline {
 		harness: newHarnessAt(t, spec, timelineStart), t: t, stride: day, ready: v1alpha1.ReasonSucceeded,
 		required: map[string]time.Time{}, traffic: map[string]time.Duration{"orders": time.Hour, "mail": rarely},
 	}
-	l.conn, l.symfonyRetention = pgtest.Connect(t, l.target(t)), l.inbox.Spec.Retention.ApplicationPeriod.Duration()
+	l.conn, l.symfonyRetention = pgtest.Connect(t, l.target(t)), l.inbox.Spec.Retention.GetApplicationPeriod()
 	l.Live, l.wallClock = backdatedReader{kube}, l.Clock
 	l.events.Events = nil // discards events
 	l.sql("SET allow_system_table_mods = on", symfony.InboxTable, symfony.InboxIndex)

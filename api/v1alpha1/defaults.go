@@ -8,6 +8,11 @@ import "time"
 // HasInbox reports whether the application records the transport's handled messages.
 func (t *Transport) HasInbox() bool { return t.Inbox == nil || *t.Inbox }
 
+// GetApplicationPeriod returns applicationPeriod, or 0 if it is unset, which the CRD rejects.
+func (r *RetentionSpec) GetApplicationPeriod() time.Duration {
+	return durationOr(r.ApplicationPeriod, 0)
+}
+
 // GetMarginPercent returns marginPercent, or its default.
 func (r *RetentionSpec) GetMarginPercent() int64 {
 	if r.MarginPercent == nil {

@@ -3,7 +3,6 @@ package v1alpha1
 import (
 	"encoding/json"
 	"fmt"
-	"math"
 	"strconv"
 	"strings"
 	"time"
@@ -26,6 +25,9 @@ import (
 type Duration struct {
 	metav1.Duration `json:",inline"`
 }
+
+// NewDuration returns d as the value of a spec's field.
+func NewDuration(d time.Duration) *Duration { return &Duration{Duration: metav1.Duration{Duration: d}} }
 
 // UnmarshalJSON implements json.Unmarshaler.
 func (d *Duration) UnmarshalJSON(content []byte) error {
@@ -78,30 +80,4 @@ func ParseDuration(text string) (time.Duration, error) {
 		return 0, fmt.Errorf("%q is not a duration such as 90s, 15m, 36h, 1d12h or 365d", text)
 	}
 	return d, nil
-}
-
-// ApplicationPeriod is a duration such as 7d or 365d, or Never.
-//
-// +kubebuilder:validation:MaxLength=40
-// +kubebuilder:validation:XValidation:rule="self.matches('^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}([.][0-9]{1,9})?[hms]){0,3})$') || (self.matches('^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$') ? duration(self) >= duration('0s') : self == 'Never')",message="must be Never or a duration such as 7d or 365d"
-type ApplicationPeriod string
-
-// ApplicationNeverDeletes declares that the application deletes no records.
-const ApplicationNeverDeletes ApplicationPeriod = "Never"
-
-// Duration returns the period: the longest duration for Never, and 0 if it is empty or invalid.
-func (p ApplicationPeriod) Duration() time.Duration {
-	if p == ApplicationNeverDeletes {
-		return math.MaxInt64
-	}
-	d, _ := ParseDuration(string(p))
-	return d
-}
-
-// Compact returns Never, or the period in the format of CompactDuration.
-func (p ApplicationPeriod) Compact() string {
-	if p == ApplicationNeverDeletes {
-		return string(p)
-	}
-	return CompactDuration{Duration: p.Duration()}.String()
 }

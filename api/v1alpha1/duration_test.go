@@ -23,13 +23,6 @@ func TestCompactDuration_RoundTrips(t *testing.T) {
 		var decoded Duration
 		must.Succeed(t, json.Unmarshal(content, &decoded))
 		must.Equal(t, decoded.Duration.Duration, d)
-		must.Equal(t, ApplicationPeriod(text).Duration(), d)
-	}
-}
-
-func TestApplicationPeriod_PrintsDaysFromThreeOn(t *testing.T) {
-	for period, want := range map[ApplicationPeriod]string{"168h": "7d", "402h": "16d18h", "2d10m": "48h10m", "Never": "Never"} {
-		must.Equal(t, period.Compact(), want)
 	}
 }
 

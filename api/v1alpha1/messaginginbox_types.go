@@ -121,8 +121,6 @@ type MessagingInboxSpec struct {
 }
 
 // RetentionSpec configures how long records are kept.
-//
-// +kubebuilder:validation:XValidation:rule="has(self.period) || !has(self.applicationPeriod) || self.applicationPeriod != 'Never'",message="applicationPeriod is Never, so set a period such as 30d",fieldPath=".period",reason=FieldValueRequired
 type RetentionSpec struct {
 	// period for which a record is kept, counted from handled_at. If unset, records are pruned 6h (at
 	// most a quarter) before applicationPeriod, but never while they are required. Set a shorter period to
@@ -136,10 +134,10 @@ type RetentionSpec struct {
 	// +kubebuilder:validation:Maximum=1000
 	MarginPercent *int32 `json:"marginPercent,omitempty"`
 	// applicationPeriod is required. It must equal Symfony's inbox.retention, the age at which the
-	// application itself deletes records, which is 7d unless it was changed. If the application deletes
-	// no records, set Never and a period. The shorter of period and applicationPeriod protects a record.
+	// application itself deletes records, which is 7d unless it was changed. The shorter of period and
+	// applicationPeriod protects a record.
 	// +optional
-	ApplicationPeriod ApplicationPeriod `json:"applicationPeriod,omitempty"`
+	ApplicationPeriod *Duration `json:"applicationPeriod,omitempty"`
 }
 
 // BusinessKey is a unique key of one of the application's tables.

@@ -10,8 +10,8 @@ type RenewalStatus struct {
 	// +optional
 	LastScan *metav1.Time `json:"lastScan,omitempty"`
 	// deadline is the time by which the next scan must complete. After it, Symfony's garbage
-	// collection can delete a needed record. It is unset if applicationPeriod is Never. It is also unset
-	// if no scan could be in time, as during a critical ForeignPurge warning.
+	// collection can delete a needed record. It is unset if no scan could be in time, as during a
+	// critical ForeignPurge warning.
 	// +optional
 	Deadline *metav1.Time `json:"deadline,omitempty"`
 	// lastLateScan is the last scan that missed its deadline. Messages that failed before it may

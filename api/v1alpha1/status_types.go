@@ -75,9 +75,9 @@ type RetentionStatus struct {
 	// window is unbounded.
 	// +optional
 	Required *CompactDuration `json:"required,omitempty"`
-	// applicationPeriod is the age at which Symfony deletes records, or Never. It must be at least required.
+	// applicationPeriod is the age at which Symfony deletes records. It must be at least required.
 	// +optional
-	ApplicationPeriod string `json:"applicationPeriod,omitempty"`
+	ApplicationPeriod *CompactDuration `json:"applicationPeriod,omitempty"`
 	// pruneAfter is the age at which records expire: period, but at least required. A run keeps expired
 	// records for longer while they are on hold.
 	// +optional

@@ -143,13 +143,14 @@ func (a *auditFlags) options(inbox *v1alpha1.MessagingInbox, env runconfig.Conne
 	}
 	if inbox == nil {
 		if a.list { // The operator may be pruning ahead of Symfony.
-			options.Retention = policy.Period(&v1alpha1.MessagingInboxSpec{Retention: v1alpha1.RetentionSpec{ApplicationPeriod: "7d"}})
+			stock := v1alpha1.RetentionSpec{ApplicationPeriod: v1alpha1.NewDuration(redelivery.DefaultInboxRetention)}
+			options.Retention = policy.Period(&v1alpha1.MessagingInboxSpec{Retention: stock})
 		}
 		return options
 	}
 	config := runconfig.ForScan(&inbox.Spec)
 	options.Table = config.Table
-	options.Retention = min(policy.Period(&inbox.Spec), inbox.Spec.Retention.ApplicationPeriod.Duration())
+	options.Retention = min(policy.Period(&inbox.Spec), inbox.Spec.Retention.GetApplicationPeriod())
 	if len(config.Prune.Queues) > 0 {
 		options.Targets = func() ([]queuescan.Target, error) { return runner.ScanTargets(config, env, postgres.Limits{}) }
 	}

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 
@@ -24,7 +25,7 @@ func TestCheck_SaysWhenSymfonyDeletesFirst(t *testing.T) {
 		},
 	} {
 		inboxes := must.Get(readManifests([]string{shopSample})).Or(t)
-		inboxes[0].Spec.Retention.ApplicationPeriod = "168h"
+		inboxes[0].Spec.Retention.ApplicationPeriod = v1alpha1.NewDuration(168 * time.Hour)
 		edit(&inboxes[0].Spec)
 		safe := meta.FindStatusCondition(checkAll(t.Context(), inboxes, nil)[0].Conditions, v1alpha1.ConditionRetentionSafe)
 		_, got, _ := strings.Cut(safe.Message, "Symfony deletes records first, inside a handler. ")

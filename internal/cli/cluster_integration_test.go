@@ -134,7 +134,7 @@ func setStatus(t *testing.T, inbox *v1alpha1.MessagingInbox, changed ...metav1.C
 	}
 	inbox.Status.ObservedGeneration, inbox.Status.Conditions = inbox.Generation, good
 	inbox.Status.Retention = &v1alpha1.RetentionStatus{
-		ApplicationPeriod: "7d",
+		ApplicationPeriod: v1alpha1.NewCompactDuration(7 * 24 * time.Hour),
 		Required:          &v1alpha1.CompactDuration{Duration: 29 * time.Hour},
 	}
 	must.Succeed(t, kubeClient(t).Status().Update(t.Context(), inbox))

@@ -113,8 +113,8 @@ func TestParse_AcceptsValidManifests(t *testing.T) {
 func TestParse_RejectsInvalidManifests(t *testing.T) {
 	for name, test := range map[string]struct{ spec, want string }{
 		"no transports": {"  transports: []", "at least 1 items"},
-		"Never without a period": {
-			oneTransport + "  retention: {applicationPeriod: Never}", "spec.retention.period: Required value: applicationPeriod is Never",
+		"applicationPeriod that is no duration": {
+			oneTransport + "  retention: {applicationPeriod: Never, period: 30d}", "must be a duration such as",
 		},
 		"too many transports": {manyTransports(321), "must have at most 320 items"},
 		"duplicate transport name": {

@@ -85,7 +85,7 @@ func newMonth(t *testing.T, seed uint64, shape string) *month {
 	m := &month{random: rand.New(rand.NewPCG(seed, 0)), server: server}
 	t.Cleanup(func() { _ = m.server.Stop() })
 	m.steadyTable = &steadyTable{t: t, now: time.Date(2026, 3, 2, 0, 0, 0, 0, time.UTC), inbox: newInbox(t)}
-	m.inbox.Spec.Retention.ApplicationPeriod = v1alpha1.ApplicationPeriod(fmt.Sprintf("%.0fh", applicationPurge.Hours()))
+	m.inbox.Spec.Retention.ApplicationPeriod = v1alpha1.NewDuration(applicationPurge)
 	m.connect()
 	m.run(fmt.Sprintf(shape, "messenger_inbox"))
 	m.fill(m.now.Add(-steadyPeriod))

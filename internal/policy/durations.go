@@ -19,14 +19,14 @@ func Period(spec *v1alpha1.MessagingInboxSpec) time.Duration {
 	if period := spec.Retention.Period; period != nil {
 		return period.Duration.Duration
 	}
-	application := spec.Retention.ApplicationPeriod.Duration()
+	application := spec.Retention.GetApplicationPeriod()
 	return application - min(pruningLead, application/4)
 }
 
 // effectiveRetention returns the limit that must cover the required retention. Runs never delete below
 // the required retention, so an unset period is no limit. Users do not see this value.
 func effectiveRetention(spec *v1alpha1.MessagingInboxSpec) time.Duration {
-	application := spec.Retention.ApplicationPeriod.Duration()
+	application := spec.Retention.GetApplicationPeriod()
 	if spec.Retention.Period == nil {
 		return application
 	}
@@ -76,7 +76,7 @@ func roundedRetention(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.
 
 func retentionStatus(in *inputs) *v1alpha1.RetentionStatus {
 	status := &v1alpha1.RetentionStatus{
-		ApplicationPeriod: in.spec.Retention.ApplicationPeriod.Compact(),
+		ApplicationPeriod: v1alpha1.NewCompactDuration(in.spec.Retention.GetApplicationPeriod()),
 		PruneAfter:        v1alpha1.NewCompactDuration(in.ages.PruneAfter),
 	}
 	if required, bounded := roundedRetention(in.spec, in.requirement); bounded {

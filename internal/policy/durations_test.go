@@ -66,7 +66,7 @@ func TestRetentionSafe_SaysThatSymfonyDeletesBeforeLongerPeriod(t *testing.T) {
 	const note = "Symfony deletes records after 7d on at least one transport. To keep them for the period of 30d, " +
 		"raise its inbox.retention to 2592000 seconds or more, then spec.retention.applicationPeriod."
 	for _, standalone := range []bool{false, true} {
-		for application, isShorter := range map[string]bool{"7d": true, "30d": false, "365d": false, "Never": false} {
+		for application, isShorter := range map[string]bool{"7d": true, "30d": false, "365d": false} {
 			w := newWorld(t, ordinary+"retention: {period: 30d, applicationPeriod: "+application+"}")
 			w.facts.Standalone = standalone
 			safe := conditionOf(w.step().Decision, v1alpha1.ConditionRetentionSafe)

@@ -202,7 +202,7 @@ func TestEvaluate_DoesNotDenyScansWhileDatabaseIsUnreachable(t *testing.T) {
 }
 
 func TestEvaluate_KeepsStatusOfQuietResource(t *testing.T) {
-	const yearly = "pruning: {schedule: '@yearly'}\n  retention: {applicationPeriod: Never, period: 30d}"
+	const yearly = "pruning: {schedule: '@yearly'}\n  retention: {applicationPeriod: 3650d, period: 30d}"
 	for name, prepare := range map[string]func(*world){
 		"healthy":              func(*world) {},
 		"after a run":          func(w *world) { w.scan(v1alpha1.ScanResult{}) },
@@ -257,7 +257,7 @@ func TestEvaluate_RoundsRequiredRetentionOnlyInStatus(t *testing.T) {
 	w := newWorld(t, "transports: [{name: orders, type: custom, redelivery: {window: 91h}}]").step()
 	must.Equal(t, *w.Required, 100*time.Hour+6*time.Minute)
 	must.Equal(t, w.Status.Retention.Required.Duration, 101*time.Hour)
-	must.Equal(t, w.Status.Retention.ApplicationPeriod, "7d")
+	must.Equal(t, w.Status.Retention.ApplicationPeriod.String(), "7d")
 	must.Equal(t, w.change("transports: [{name: orders, type: custom}]").Status.Retention.Required, nil, "unbounded")
 }
 

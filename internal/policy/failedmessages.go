@@ -141,7 +141,7 @@ func foundOldMessages(in *inputs, scan *v1alpha1.ScanResult) bool {
 		return false
 	}
 	// A longer applicationPeriod is usually set together with the installation.
-	collectedAfter := min(in.spec.Retention.ApplicationPeriod.Duration(), redelivery.DefaultInboxRetention)
+	collectedAfter := min(in.spec.Retention.GetApplicationPeriod(), redelivery.DefaultInboxRetention)
 	return foundMessageBefore(scan, in.inbox.CreationTimestamp.Add(-collectedAfter))
 }
 

@@ -81,9 +81,8 @@ func mustExist(in *inputs, handled time.Time) bool {
 // and the active run can stem from an earlier spec.
 func shortestLifetime(in *inputs) time.Duration {
 	lifetime := in.ages.lifetime
-	if stored := in.stored.Retention; stored != nil && stored.PruneAfter != nil {
-		application := v1alpha1.ApplicationPeriod(stored.ApplicationPeriod).Duration()
-		lifetime = min(lifetime, stored.PruneAfter.Duration, application)
+	if stored := in.stored.Retention; stored != nil && stored.PruneAfter != nil && stored.ApplicationPeriod != nil {
+		lifetime = min(lifetime, stored.PruneAfter.Duration, stored.ApplicationPeriod.Duration)
 	}
 	if run := in.jobs.Active; run != nil && !run.RenewOnly {
 		lifetime = min(lifetime, run.Retention)

@@ -135,7 +135,7 @@ func TestEvaluate_StopsOnlyUnsafeRun(t *testing.T) {
 		"new image for pending pod": {active(func(run *ActiveRun) { run.Outdated, run.NotStarted = true, "no image" }), true, true},
 		"wrong database":            {withRole(RoleFacts{WrongDatabase: true}), true, true},
 
-		"unsafe retention": {func(w *world) { w.inbox.Spec.Retention.ApplicationPeriod = "1h" }, true, false},
+		"unsafe retention": {func(w *world) { w.inbox.Spec.Retention.ApplicationPeriod = v1alpha1.NewDuration(time.Hour) }, true, false},
 		"deleted status":   {deleteStatus, false, false},
 		"longer retention": {active(func(run *ActiveRun) { run.Retention -= time.Hour }), true, false},
 	} {

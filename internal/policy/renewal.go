@@ -55,7 +55,7 @@ func planRenewal(spec *v1alpha1.MessagingInboxSpec, renews bool, purges purges) 
 	if !renews {
 		return RenewalPlan{}
 	}
-	application := spec.Retention.ApplicationPeriod.Duration()
+	application := spec.Retention.GetApplicationPeriod()
 	if _, purge := purges.youngest(); purge != nil {
 		application = min(application, purge.Age.Duration)
 	}
@@ -88,11 +88,9 @@ func leaseRule(spec *v1alpha1.MessagingInboxSpec, application time.Duration) lea
 	if inOneTable(spec) {
 		rule.SnapshotSpacing = redelivery.SnapshotSpacing(transports, margin)
 	}
-	// Scans have no deadline if Symfony never deletes records, or if no scan could be in time.
-	// The latter includes a purge younger than the required retention, which is a critical ForeignPurge.
-	if application != v1alpha1.ApplicationNeverDeletes.Duration() {
-		rule.MaxPause = max(application-*required, 0)
-	}
+	// Scans have no deadline if no scan could be in time. That includes a purge younger than the required
+	// retention, which is a critical ForeignPurge.
+	rule.MaxPause = max(application-*required, 0)
 	return rule
 }
 

@@ -75,7 +75,7 @@ func TestRetentionSafe_RefusesOnlySchedulesThatSymfonyOvertakes(t *testing.T) {
 		{"H/15 * * 1-11 *", "168h", false, false},
 		{"@weekly", "168h", false, false},
 		{"@weekly", "8760h", true, true},
-		{"@yearly", "Never, period: 168h", true, true},
+		{"@yearly", "3650d, period: 168h", true, true},
 		{DefaultSchedule, "58h", true, true},
 	} {
 		for workQueue, want := range map[string]bool{"doctrine": test.doctrine, "amqp": test.amqp} {
@@ -187,7 +187,7 @@ func TestRenewalStatus_KeepsDeadlineUntilFirstScan(t *testing.T) {
 	w := newWorld(t, ordinary).step()
 	w.mustBe(v1alpha1.ConditionRecordsRenewed, metav1.ConditionUnknown, v1alpha1.ReasonPending)
 	w.advance(168*time.Hour).mustBe(v1alpha1.ConditionRecordsRenewed, metav1.ConditionFalse, v1alpha1.ReasonRenewalOverdue)
-	must.Equal(t, w.change(ordinary+"retention: {period: 168h, applicationPeriod: Never}").Status.Renewal.Deadline, nil)
+	must.Equal(t, w.change(ordinary+"retention: {applicationPeriod: 1h}").Status.Renewal.Deadline, nil, "no scan could be in time")
 }
 
 func TestRecordsRenewed_ReportsLateAndFailedScans(t *testing.T) {

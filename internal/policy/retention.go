@@ -14,7 +14,7 @@ import (
 
 // describeLimit names the field that limits the retention, and gives its value.
 func describeLimit(spec *v1alpha1.MessagingInboxSpec) string {
-	application := spec.Retention.ApplicationPeriod.Duration()
+	application := spec.Retention.GetApplicationPeriod()
 	if spec.Retention.Period != nil && Period(spec) <= application {
 		return "spec.retention.period is " + display.Duration(Period(spec))
 	}
@@ -43,7 +43,7 @@ func RetentionSafe(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Req
 	case redelivery.Protects(effective, requirement, margin) && scheduleTooRare(spec):
 		return isFalse(conditionType, v1alpha1.ReasonTooShort,
 			"%s too rare to renew records before Symfony deletes them after %s. %s",
-			runsAre(spec), display.Duration(spec.Retention.ApplicationPeriod.Duration()), scheduleAdvice(spec))
+			runsAre(spec), display.Duration(spec.Retention.GetApplicationPeriod()), scheduleAdvice(spec))
 	case redelivery.Protects(effective, requirement, margin):
 		return isTrue(conditionType, v1alpha1.ReasonSucceeded, "%s and covers the %s that transport %s requires.%s%s",
 			period, display.Duration(required), requirement.Deciding, unverifiedMaxAges(requirement), shortWindowNote(requirement))
@@ -63,7 +63,7 @@ func retentionSafe(in *inputs) metav1.Condition {
 // a shorter period would not make the table smaller.
 func longDefaultNote(in *inputs) string {
 	retention := in.spec.Retention
-	isLongDefault := retention.Period == nil && retention.ApplicationPeriod.Duration() > redelivery.DefaultInboxRetention
+	isLongDefault := retention.Period == nil && retention.GetApplicationPeriod() > redelivery.DefaultInboxRetention
 	periodDecides := in.ages.PruneAfter == Period(in.spec)
 	if !isLongDefault || !periodDecides {
 		return ""
@@ -77,7 +77,7 @@ func longDefaultNote(in *inputs) string {
 // but leaves the deletion to a handler's transaction. The operator says so only if the period is longer
 // than applicationPeriod, because the status then shows an age that some records never reach.
 func symfonyFirstNote(in *inputs) string {
-	application := in.spec.Retention.ApplicationPeriod.Duration()
+	application := in.spec.Retention.GetApplicationPeriod()
 	if period := Period(in.spec); period > application {
 		return fmt.Sprintf("Symfony deletes records after %s on at least one transport. To keep them for the period of %s, "+
 			"raise its inbox.retention to %d seconds or more, then spec.retention.applicationPeriod.",
@@ -118,7 +118,7 @@ func raiseAdvice(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requi
 	retention := spec.Retention
 	margin := retention.GetMarginPercent()
 	required, _ := requirement.Recommended(margin, 0)
-	if redelivery.Protects(retention.ApplicationPeriod.Duration(), requirement, margin) {
+	if redelivery.Protects(retention.GetApplicationPeriod(), requirement, margin) {
 		return fmt.Sprintf("Set spec.retention.period to %s or more.", display.Duration(required))
 	}
 	fields := "spec.retention.applicationPeriod"

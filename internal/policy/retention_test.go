@@ -83,7 +83,7 @@ func TestRetentionSafe_DefaultsToSymfonyRetention(t *testing.T) {
 	for name, test := range map[string]struct{ declared, window, reason, message string }{
 		"a window that the default covers":   {"", "150h", v1alpha1.ReasonSucceeded, "covers the 6d21h"},
 		"a longer window":                    {"", "153h", v1alpha1.ReasonTooShort, "inbox.retention"},
-		"an application that never deletes":  {", applicationPeriod: Never", "600h", v1alpha1.ReasonSucceeded, ""},
+		"an application that keeps a year":   {", applicationPeriod: 365d", "600h", v1alpha1.ReasonSucceeded, ""},
 		"the application's own, long enough": {", applicationPeriod: 169h", "153h", v1alpha1.ReasonSucceeded, ""},
 		"the application's own, a bit too short": {
 			", applicationPeriod: 168h", "153h", v1alpha1.ReasonTooShort,
@@ -127,7 +127,7 @@ func TestRetentionSafe_AddsMaxAgeToDeclaredWindow(t *testing.T) {
 
 // A message can pass through a chain of failure transports, including those of its outbox.
 func TestRetentionSafe_CoversFailureChains(t *testing.T) {
-	const transports = `retention: {period: 1000h, applicationPeriod: Never}
+	const transports = `retention: {period: 1000h, applicationPeriod: 365d}
   transports:
   - {name: orders, type: amqp, outbox: outbox, failureTransport: failed}
   - {name: outbox, type: amqp, inbox: false, failureTransport: outbox_failed}

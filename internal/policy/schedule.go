@@ -39,7 +39,7 @@ const DefaultSchedule = "H * * * *"
 // scheduleTooRare reports whether a scheduled run would miss its renewal deadline. It is false for an
 // invalid schedule, which PruningHealthy reports.
 func scheduleTooRare(spec *v1alpha1.MessagingInboxSpec) bool {
-	return spec.Retention.ApplicationPeriod.Duration() < leastApplicationPeriod(spec)
+	return spec.Retention.GetApplicationPeriod() < leastApplicationPeriod(spec)
 }
 
 // leastApplicationPeriod returns the shortest applicationPeriod with which the scheduled runs renew records
@@ -49,7 +49,7 @@ func leastApplicationPeriod(spec *v1alpha1.MessagingInboxSpec) time.Duration {
 	if err != nil || len(ScannedTransports(spec)) == 0 {
 		return 0
 	}
-	rule := leaseRule(spec, spec.Retention.ApplicationPeriod.Duration())
+	rule := leaseRule(spec, spec.Retention.GetApplicationPeriod())
 	// Runs do not overlap, so a long run delays the next scan.
 	longest := max(ticks.LongestInterval(), spec.Pruning.MaxDuration.Duration.Duration)
 	// One scan can miss a message, so its record must survive two intervals.

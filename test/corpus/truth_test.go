@@ -129,8 +129,7 @@ func (want truth) checkManifest(t *testing.T, config *messenger.Configuration, d
 	address, _, _ := strings.Cut(rest, `"`)
 	must.Equal(t, must.Get(url.Parse(address)).Or(t).Path, "/"+want.Connections[connection].DBName, "database")
 	must.Equal(t, string(spec.Table.Name), inbox.Table)
-	period := must.Get(v1alpha1.ParseDuration(string(spec.Retention.ApplicationPeriod))).Or(t)
-	must.Equal(t, period, inbox.Retention*time.Second)
+	must.Equal(t, spec.Retention.GetApplicationPeriod(), inbox.Retention*time.Second)
 
 	for _, got := range spec.Transports {
 		want.Transports[string(got.Name)].check(t, got, connection)

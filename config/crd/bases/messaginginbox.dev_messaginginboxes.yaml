@@ -785,15 +785,16 @@ spec:
                   applicationPeriod:
                     description: |-
                       applicationPeriod is required. It must equal Symfony's inbox.retention, the age at which the
-                      application itself deletes records, which is 7d unless it was changed. If the application deletes
-                      no records, set Never and a period. The shorter of period and applicationPeriod protects a record.
+                      application itself deletes records, which is 7d unless it was changed. The shorter of period and
+                      applicationPeriod protects a record.
                     maxLength: 40
                     type: string
                     x-kubernetes-validations:
-                    - message: must be Never or a duration such as 7d or 365d
+                    - message: must be a duration such as 90s, 15m, 36h, 1d12h or
+                        365d
                       rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}([.][0-9]{1,9})?[hms]){0,3})$'')
                         || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
-                        ? duration(self) >= duration(''0s'') : self == ''Never'')'
+                        ? duration(self) >= duration(''0s'') : false)'
                   marginPercent:
                     default: 10
                     description: 'marginPercent is added to the required window before
@@ -816,12 +817,6 @@ spec:
                         || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                         ? duration(self) >= duration(''0s'') : false)'
                 type: object
-                x-kubernetes-validations:
-                - fieldPath: .period
-                  message: applicationPeriod is Never, so set a period such as 30d
-                  reason: FieldValueRequired
-                  rule: has(self.period) || !has(self.applicationPeriod) || self.applicationPeriod
-                    != 'Never'
               suspend:
                 description: |-
                   suspend stops migrations, deletion and renewal, so Symfony may delete the records of
@@ -1651,8 +1646,8 @@ spec:
                   deadline:
                     description: |-
                       deadline is the time by which the next scan must complete. After it, Symfony's garbage
-                      collection can delete a needed record. It is unset if applicationPeriod is Never. It is also unset
-                      if no scan could be in time, as during a critical ForeignPurge warning.
+                      collection can delete a needed record. It is unset if no scan could be in time, as during a
+                      critical ForeignPurge warning.
                     format: date-time
                     type: string
                   lastLateScan:
@@ -1700,7 +1695,9 @@ spec:
                 properties:
                   applicationPeriod:
                     description: applicationPeriod is the age at which Symfony deletes
-                      records, or Never. It must be at least required.
+                      records. It must be at least required.
+                    minLength: 2
+                    pattern: ^([0-9]{1,5}d)?([0-9]{1,5}h)?([0-9]{1,2}m)?([0-9]{1,3}([.][0-9]{1,9})?(s|ms|µs|ns))?$
                     type: string
                   pruneAfter:
                     description: |-

@@ -157,7 +157,7 @@ func stuckOutbox(renewal *v1alpha1.RenewalStatus) *v1alpha1.ScannedOutbox {
 
 // Ages formats the required retention, the application period and the age at which runs prune.
 func Ages(status *v1alpha1.RetentionStatus) string {
-	text := "required " + length(status.Required) + ", application period " + status.ApplicationPeriod
+	text := "required " + length(status.Required) + ", application period " + length(status.ApplicationPeriod)
 	if status.PruneAfter != nil {
 		text += ", prune after " + length(status.PruneAfter)
 	}
@@ -174,7 +174,7 @@ func (v *view) retention(status *v1alpha1.RetentionStatus) {
 // longPeriod says that some records never reach the period. RetentionSafe says so too, but it is True, so
 // only the wide view has its message.
 func (v *view) longPeriod(spec *v1alpha1.MessagingInboxSpec) {
-	application := spec.Retention.ApplicationPeriod.Duration()
+	application := spec.Retention.GetApplicationPeriod()
 	if policy.Period(spec) > application {
 		v.row("", "Symfony deletes records after "+display.Duration(application)+" on at least one transport.")
 	}

@@ -80,7 +80,7 @@ func TestShow_SaysThatSymfonyDeletesBeforePeriod(t *testing.T) {
 	must.Succeed(t, yaml.Unmarshal([]byte("{applicationPeriod: 7d, period: 30d}"), &inbox.Spec.Retention))
 	must.Contain(t, Show(inbox, Options{Now: now}), "Symfony deletes records after 7d on at least one transport.")
 
-	inbox.Spec.Retention.ApplicationPeriod = "30d"
+	inbox.Spec.Retention.ApplicationPeriod = v1alpha1.NewDuration(30 * 24 * time.Hour)
 	compare(t, "ready", Show(inbox, Options{Now: now}))
 }
 

@@ -7,11 +7,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/internal/symfony/messenger"
 )
@@ -115,7 +117,7 @@ func (s *section) compare(object any) ([]Difference, error) {
 			continue
 		}
 		configured := fmt.Sprint(readable(f.value))
-		declared := fmt.Sprint(cmp.Or(get(f.path), readable(f.fallback)))
+		declared := f.describe(cmp.Or(get(f.path), readable(f.fallback)))
 		if configured == declared || f.match(configured, declared) {
 			continue
 		}
@@ -125,6 +127,16 @@ func (s *section) compare(object any) ([]Difference, error) {
 		}
 	}
 	return differences, nil
+}
+
+// describe formats a manifest's value of the field. The API encodes a year as 8760h0m0s.
+func (f field) describe(declared any) string {
+	text := fmt.Sprint(declared)
+	_, isDuration := f.value.(time.Duration)
+	if duration, err := time.ParseDuration(text); isDuration && err == nil {
+		return display.Duration(duration)
+	}
+	return text
 }
 
 // A matcher reports whether the manifest's value (declared) is acceptable although its text differs

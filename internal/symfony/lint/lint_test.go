@@ -185,6 +185,7 @@ func TestRun_RequiresPeriodIfRetentionsDiffer(t *testing.T) {
 		}
 		stale := imported(t, load(t, orders(year)), "shop")
 		must.Equal(t, ids(run(stale)), "inbox-retentions-differ manifest-differs", name)
+		must.Contain(t, run(stale).String(), "applicationPeriod is 7d in the configuration, but 365d in the manifest")
 
 		resource := imported(t, config, "shop")
 		must.Equal(t, ids(run(resource)), "", name)
@@ -228,12 +229,12 @@ func TestRun_WarnsOfImportedPeriodAfterAllRetentionsWereRaised(t *testing.T) {
 	mail := func(inbox string) string { return transports("mail: {dsn: 'amqp://h/%2f/mail', " + inbox + "}") }
 	resource := imported(t, load(t, orders("inbox: {retention: 2592000}"), mail("inbox: true")), "shop")
 	raised := load(t, orders(year), mail(year))
-	for declared, want := range map[v1alpha1.ApplicationPeriod]string{
+	for declared, want := range map[string]string{
 		"7d":   "manifest-differs period-between-retentions",
 		"30d":  "manifest-differs period-between-retentions",
 		"365d": "",
 	} {
-		resource.Spec.Retention.ApplicationPeriod = declared
+		resource.Spec.Retention.ApplicationPeriod = v1alpha1.NewDuration(must.Get(v1alpha1.ParseDuration(declared)).Or(t))
 		must.Equal(t, ids(must.Get(Run(raised, []*v1alpha1.MessagingInbox{resource}, nil)).Or(t)), want, declared)
 	}
 }
@@ -372,7 +373,7 @@ func TestRun_RecommendsRetentionThatOperatorAccepts(t *testing.T) {
 		must.Equal(t, must.Get(Run(config, nil, nil)).Or(t).Count(Error), 0, override)
 
 		spec := must.Get(importer.Import(config, importer.Options{})).Or(t).Spec
-		spec.Retention.ApplicationPeriod = v1alpha1.ApplicationPeriod(match[1] + "s")
+		spec.Retention.ApplicationPeriod = v1alpha1.NewDuration(must.Get(time.ParseDuration(match[1] + "s")).Or(t))
 		must.Equal(t, policy.RetentionSafe(spec, policy.Requirement(spec)).Reason, v1alpha1.ReasonSucceeded, override)
 	}
 }
@@ -387,7 +388,7 @@ func TestRun_FailsForPeriodThatRunsRefuse(t *testing.T) {
 		required - time.Second: "inbox-retention-too-short",
 		required:               "",
 	} {
-		must.Succeed(t, json.Unmarshal([]byte(`{"period": "`+period.String()+`"}`), &spec.Retention))
+		spec.Retention.Period = v1alpha1.NewDuration(period)
 		must.Equal(t, ids(must.Get(Run(config, []*v1alpha1.MessagingInbox{resource}, nil)).Or(t)), want, period)
 		accepted := policy.RetentionSafe(spec, policy.Requirement(spec)).Reason == v1alpha1.ReasonSucceeded
 		must.Equal(t, accepted, want == "", period)
@@ -397,7 +398,7 @@ func TestRun_FailsForPeriodThatRunsRefuse(t *testing.T) {
 func TestRun_OnlyWarnsOfPeriodIfWindowIsUnbounded(t *testing.T) {
 	config := load(t, orders(year), transports("failed: 'amqp://h'"))
 	resource := imported(t, config, "shop")
-	must.Succeed(t, json.Unmarshal([]byte(`{"period": "30m"}`), &resource.Spec.Retention))
+	resource.Spec.Retention.Period = v1alpha1.NewDuration(30 * time.Minute)
 	must.Equal(t, ids(must.Get(Run(config, []*v1alpha1.MessagingInbox{resource}, nil)).Or(t)), "window-unbounded")
 }
 

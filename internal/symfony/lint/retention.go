@@ -159,7 +159,7 @@ var periodBetweenRetentions = &Rule{
 			period := policy.Period(spec.MessagingInboxSpec)
 			longest := retentions.Longest
 			exceedsShortest := period > retentions.Shortest.Duration
-			reachesDeclared := period >= spec.Retention.ApplicationPeriod.Duration()
+			reachesDeclared := period >= spec.Retention.GetApplicationPeriod()
 			if (exceedsShortest || reachesDeclared) && period < longest.Duration {
 				report(longest.Value.At, "%q keeps records for %s, but they are pruned after %s",
 					longest.Transport, display.Duration(longest.Duration), display.Duration(period))

@@ -50,13 +50,13 @@ var resourceMetrics = []metric[Snapshot]{
 
 	{"retention_prune_after_seconds", func(s *Snapshot) *float64 { return seconds(s.PruneAfter) },
 		"Age at which records expire: the period, but at least the required retention."},
-	{"retention_application_period_seconds", func(s *Snapshot) *float64 { return secondsOrInf(s.ApplicationPeriod) },
-		"Age at which Symfony deletes records, or +Inf if it never does."},
+	{"retention_application_period_seconds", func(s *Snapshot) *float64 { return seconds(s.ApplicationPeriod) },
+		"Age at which Symfony deletes records."},
 	{"retention_required_seconds", func(s *Snapshot) *float64 { return secondsOrInf(s.Required) },
 		"Longest redelivery window plus the margin, rounded up, or +Inf if it is unbounded."},
 
 	{"renewal_deadline_timestamp_seconds", func(s *Snapshot) *float64 { return unix(s.Renewal.Deadline) },
-		"Time by which the next scan must complete. Absent if applicationPeriod is Never."},
+		"Time by which the next scan must complete. Absent if no scan could be in time."},
 	{"renewal_last_scan_timestamp_seconds", func(s *Snapshot) *float64 { return unix(s.Renewal.LastScan) },
 		"Start of the last scan that renewed the records of all readable messages."},
 	{"renewal_pending_since_timestamp_seconds", func(s *Snapshot) *float64 { return unix(s.Renewal.PendingSince) },

@@ -10,7 +10,7 @@ type Snapshot struct {
 	// SchemaInspected reports whether the last inspection succeeded. It is nil while the database is
 	// unreachable.
 	SchemaInspected *bool
-	// These ages are those of status.retention. A nil Required or ApplicationPeriod is unbounded.
+	// These ages are those of status.retention. A nil Required is unbounded.
 	Required, ApplicationPeriod, PruneAfter *time.Duration
 	Renewal                                 Renewal
 	Pruning                                 Pruning
