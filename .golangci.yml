@@ -44,6 +44,7 @@ linters:
             - "**/internal/display/*.go"
             - "**/internal/errclass/*.go"
             - "**/internal/inbox/lease/*.go"
+            - "**/internal/inbox/reserved/*.go"
             - "!$test"
           allow:
             - $gostd
@@ -55,6 +56,7 @@ linters:
             - github.com/messaginginbox/operator/internal/display$
             - github.com/messaginginbox/operator/internal/errclass$
             - github.com/messaginginbox/operator/internal/inbox/lease$
+            - github.com/messaginginbox/operator/internal/inbox/reserved$
           deny:
             - {pkg: net, desc: this package must not do I/O}
             - {pkg: os, desc: this package must not do I/O}

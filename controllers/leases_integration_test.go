@@ -14,6 +14,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/inbox/reserved"
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/run/runner"
 	"github.com/messaginginbox/operator/test/support/backdate"
@@ -25,7 +26,7 @@ import (
 const longWindow = "retention: {period: 400h, applicationPeriod: 400h}\n" +
 	"  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]"
 
-const selectLeaseIDs = "SELECT message_id FROM messenger_inbox WHERE consumer = '" + lease.TransportName + "'"
+const selectLeaseIDs = "SELECT message_id FROM messenger_inbox WHERE consumer = '" + reserved.Lease + "'"
 
 // leaseIDs returns the ids of the lease rows. Every write changes a row's id.
 func (s *harness) leaseIDs(t *testing.T) []string {

@@ -27,7 +27,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/inbox/reserved"
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/internal/run/runner"
@@ -235,7 +235,7 @@ func (l *timeline) mustHaveRequiredRecords(after string) {
 func (l *timeline) mustKeepUndeclaredRecords(spec *v1alpha1.MessagingInboxSpec, run func()) {
 	l.t.Helper()
 	const count = "SELECT count(*) FROM messenger_inbox WHERE consumer <> ALL ($1)"
-	declared := append(policy.CoveredTransports(spec), lease.TransportName)
+	declared := append(policy.CoveredTransports(spec), reserved.Lease)
 	before := pgtest.Value[int](l.t, l.conn, count, declared)
 	run()
 	if deleted := before - pgtest.Value[int](l.t, l.conn, count, declared); deleted > 0 {

@@ -21,25 +21,12 @@ const (
 	TransportCustom     TransportType = "custom"
 )
 
-// ReservedTransportName is the transport name under which drills write to the
-// inbox table. No transport may be declared with it.
-const ReservedTransportName = "messaginginbox.drill"
-
 // TransportName is the name of a transport as Symfony records it.
 //
 // +kubebuilder:validation:MinLength=1
 // +kubebuilder:validation:MaxLength=190
 // +kubebuilder:validation:Pattern=`^[^\x00-\x1f\x7f-\x9f]+$`
 type TransportName string
-
-// ReservedLeaseTransportName is the transport name under which runs store the lease row in the
-// inbox table. No transport may be declared with it.
-const ReservedLeaseTransportName = "messaginginbox.lease"
-
-// ReservedTransportNames returns the transport names under which the operator writes records.
-func ReservedTransportNames() []string {
-	return []string{ReservedTransportName, ReservedLeaseTransportName}
-}
 
 // RedeliverySpec describes the workers of all transports.
 type RedeliverySpec struct {

@@ -232,7 +232,7 @@ func hasReadTableOf(t *v1alpha1.Transport, r audit.Report) bool {
 	if t.Type != v1alpha1.TransportDoctrine || declared.SecretRef != nil {
 		return false
 	}
-	table := cmp.Or(string(declared.Table), "messenger_messages")
+	table := cmp.Or(string(declared.Table), redelivery.DefaultQueueTable)
 	if !strings.Contains(table, ".") {
 		schema, _, _ := strings.Cut(r.Table, ".")
 		table = schema + "." + table

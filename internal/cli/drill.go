@@ -12,6 +12,7 @@ import (
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/inbox/drill"
+	"github.com/messaginginbox/operator/internal/inbox/reserved"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/internal/run/runner"
 )
@@ -39,7 +40,7 @@ func newDrillCommand() *cobra.Command {
   - if two workers receive the same message, the second waits for the first
 
 The drill writes a few records under the reserved transport name
-` + drill.TransportName + `, using the database's clock, and deletes them immediately.
+` + reserved.Drill + `, using the database's clock, and deletes them immediately.
 Because of that name, it passes even if a trigger discards the records of one
 real transport. It also deletes records left by an interrupted drill. Without
 -f, it uses Symfony's default table, messenger_inbox.

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/inbox/reserved"
 	"github.com/messaginginbox/operator/internal/manifest"
 	"github.com/messaginginbox/operator/test/support/backdate"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -31,7 +31,7 @@ const longWindow = "discardsFailedMessages: true, retention: {applicationPeriod:
 func leaseRows(t *testing.T, url string) []string {
 	t.Helper()
 	return pgtest.ValueAt[[]string](t, url,
-		"SELECT array(SELECT message_id::text FROM messenger_inbox WHERE consumer = '"+lease.TransportName+"')")
+		"SELECT array(SELECT message_id::text FROM messenger_inbox WHERE consumer = '"+reserved.Lease+"')")
 }
 
 func pruneFile(t *testing.T, url, file string, flags ...string) outcome {
@@ -135,7 +135,7 @@ func TestPrune_PrintsStatementThatEndsKeepOfTypo(t *testing.T) {
 
 	backdate.Inbox(t, url, 5*day)
 	statement := regexp.MustCompile(`DELETE FROM .*;`).FindString(cronMail(t, url, file))
-	must.Contain(t, statement, lease.TransportName)
+	must.Contain(t, statement, reserved.Lease)
 	pgtest.ExecuteAt(t, url, statement)
 	must.Equal(t, len(leaseRows(t, url)), 1, "lease rows")
 	pruneFile(t, url, file).must(t, exitDone, "Deleted 10 records")
@@ -178,7 +178,7 @@ func TestPrune_HonorsKeepOfOtherManifest(t *testing.T) {
 func TestPrune_DeletesLeaseRowsOfOtherFormatSilently(t *testing.T) {
 	t.Parallel()
 	url, file := newExpiredInbox(t, 10), writeManifest(t, "")
-	pgtest.ExecuteAt(t, url, "INSERT INTO messenger_inbox VALUES ('"+lease.TransportName+"', 'retention=9000h', now())")
+	pgtest.ExecuteAt(t, url, "INSERT INTO messenger_inbox VALUES ('"+reserved.Lease+"', 'retention=9000h', now())")
 	pruneFile(t, url, file).must(t, exitDone, "Deleted 10 records")
 	backdate.Leases(t, url, 8*day)
 	must.Equal(t, cronMail(t, url, file), "")

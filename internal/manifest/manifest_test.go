@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/inbox/reserved"
 	"github.com/messaginginbox/operator/test/support/manifests"
 	"github.com/messaginginbox/operator/test/support/must"
 )
@@ -289,6 +290,14 @@ func TestParse_RejectsInvalidManifests(t *testing.T) {
 			_, err := Parse("shop.yaml", manifestWith(test.spec))
 			must.Fail(t, err, test.want)
 		})
+	}
+}
+
+// The CRD's rule cannot refer to Go's constants.
+func TestParse_RejectsEveryReservedTransportName(t *testing.T) {
+	for _, name := range reserved.Names() {
+		_, err := Parse("shop.yaml", manifestWith("  transports: [{name: "+name+", type: amqp}]"))
+		must.Fail(t, err, "this name is reserved")
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/inbox/reserved"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
@@ -131,7 +132,7 @@ const (
 
 // KnownTransports returns the covered transports and the reserved names.
 func KnownTransports(spec *v1alpha1.MessagingInboxSpec) []string {
-	return append(CoveredTransports(spec), v1alpha1.ReservedTransportNames()...)
+	return append(CoveredTransports(spec), reserved.Names()...)
 }
 
 // uncoveredTransports lists the transports that have recent records but are not covered, in alphabetical

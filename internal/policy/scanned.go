@@ -20,7 +20,7 @@ type scannedKind struct {
 
 // scannedKinds must have the same types as package queuescan.
 var scannedKinds = redelivery.Registry[scannedKind]{
-	redelivery.Doctrine: {source: func(o *v1alpha1.QueueSpec) string { return cmp.Or(string(o.Table), "messenger_messages") }},
+	redelivery.Doctrine: {source: func(o *v1alpha1.QueueSpec) string { return cmp.Or(string(o.Table), redelivery.DefaultQueueTable) }},
 	redelivery.Redis:    {needsURL: true, source: func(o *v1alpha1.QueueSpec) string { return o.Name }},
 }
 

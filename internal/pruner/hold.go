@@ -8,6 +8,7 @@ import (
 
 	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/inbox/reserved"
 )
 
 // errHeld ends a run, successfully, because the lease rows permit no further deletion.
@@ -47,7 +48,7 @@ func (r *run) explainLimit(limit lease.Limit) {
 			instant(keeper.Expires()), display.Duration(keeper.Keep))
 		r.advice = fmt.Sprintf("If that manifest no longer runs, and none of its messages can be redelivered that late, "+
 			"run: DELETE FROM %s WHERE consumer = '%s' AND message_id LIKE '%s';",
-			r.table.name, lease.TransportName, lease.KeepPattern(keeper.Keep))
+			r.table.name, reserved.Lease, lease.KeepPattern(keeper.Keep))
 	case nextAdvance.IsZero():
 		r.report.note("deletion is on hold until a scan of the queues is complete")
 	default:

@@ -15,6 +15,7 @@ import (
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/inbox/leasetable"
+	"github.com/messaginginbox/operator/internal/inbox/reserved"
 	"github.com/messaginginbox/operator/test/support/backdate"
 	"github.com/messaginginbox/operator/test/support/must"
 )
@@ -50,7 +51,7 @@ func (i *inbox) leaseIDs() string {
 // plant inserts a lease row.
 func (i *inbox) plant(id string, age time.Duration) {
 	i.t.Helper()
-	i.exec("INSERT INTO messenger_inbox VALUES ($1, $2, date_trunc('second', now() - $3::interval))", lease.TransportName, id, age)
+	i.exec("INSERT INTO messenger_inbox VALUES ($1, $2, date_trunc('second', now() - $3::interval))", reserved.Lease, id, age)
 }
 
 // storeKeep writes the row of another manifest that has nothing to scan.
@@ -101,7 +102,7 @@ func TestPrune_HonorsOnlyKeepOfOtherVersion(t *testing.T) {
 	t.Parallel()
 	i, o := newApplication(t)
 	i.markedAgo(o, time.Minute)
-	i.exec("UPDATE messenger_inbox SET message_id = replace(message_id, 'v1 ', '') WHERE consumer = $1", lease.TransportName)
+	i.exec("UPDATE messenger_inbox SET message_id = replace(message_id, 'v1 ', '') WHERE consumer = $1", reserved.Lease)
 	unversioned := i.leaseIDs()
 	i.expect(i.prune(o), ResultDone, ReasonHeld, 0)
 	must.Contain(t, i.leaseIDs(), unversioned)

@@ -12,7 +12,7 @@ import (
 
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/display"
-	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/inbox/reserved"
 )
 
 // Options configures which records a run deletes, and how much load it causes.
@@ -75,8 +75,8 @@ func (o *Options) check() *refusal {
 		return refuse(ReasonTooShort,
 			"the retention of %s is shorter than the required window of %s. Raise the retention to %[2]s or more",
 			display.Duration(o.Retention), display.Duration(o.Required))
-	case slices.Contains(o.Transports, lease.TransportName):
-		return refuse(ReasonInvalidOptions, "the transport name %s is reserved for lease rows", lease.TransportName)
+	case slices.Contains(o.Transports, reserved.Lease):
+		return refuse(ReasonInvalidOptions, "the transport name %s is reserved for lease rows", reserved.Lease)
 	case o.BatchSize < 1:
 		return refuse(ReasonInvalidOptions, "the batch size is %d; it must be at least 1", o.BatchSize)
 	case o.MaxDuration <= 0:

@@ -13,6 +13,7 @@ import (
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/inbox/reserved"
 	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -80,7 +81,7 @@ func (i *inbox) markedAgo(o Options, ago time.Duration) {
 	row.LastEnded = last
 	cutoff := last.Add(-rule.Threshold)
 	row.Cutoffs = [3]time.Time{cutoff.Add(-2 * rule.Spacing()), cutoff.Add(-rule.Spacing()), cutoff}
-	i.exec("DELETE FROM messenger_inbox WHERE consumer = $1", lease.TransportName)
+	i.exec("DELETE FROM messenger_inbox WHERE consumer = $1", reserved.Lease)
 	i.plant(row.NewID(), ago)
 }
 
@@ -136,11 +137,11 @@ func TestPrune_RenewsUndeclaredTransportButNoLeaseRow(t *testing.T) {
 	t.Parallel()
 	i, o := newApplication(t)
 	i.exec(`INSERT INTO messenger_inbox VALUES ('undeclared', $1, now() - interval '100 hours'),
-		($2, $1, now() - interval '100 hours')`, waitingID, lease.TransportName)
+		($2, $1, now() - interval '100 hours')`, waitingID, reserved.Lease)
 	o.RenewOnly = true
 	must.Equal(t, i.prune(o).Scan.RecordsRenewed, 2)
 	must.Equal(t, i.ageInHours("undeclared"), 0)
-	must.Equal(t, i.ageInHours(lease.TransportName), 100)
+	must.Equal(t, i.ageInHours(reserved.Lease), 100)
 }
 
 func TestPrune_KeepsRecordOfMessageThatLeftDuringGap(t *testing.T) {

@@ -5,6 +5,9 @@ import "time"
 // Doctrine is the transport that stores messages in a table of the application's database.
 const Doctrine Type = "doctrine"
 
+// DefaultQueueTable is the table of a doctrine transport without the option table_name.
+const DefaultQueueTable = "messenger_messages"
+
 // CheckDelayedInterval is how often a doctrine worker on PostgreSQL checks for messages that
 // trigger no notification; 0 means that it polls. Up to Symfony 8.0 a worker checks when the
 // interval has elapsed, but may already be waiting for a notification. Since 8.1 that wait lasts

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/inbox/reserved"
 	"github.com/messaginginbox/operator/test/support/backdate"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -63,7 +63,7 @@ func smallTableManifest(t *testing.T) string {
 
 func (i leasedInbox) leaseRows(t *testing.T) int {
 	t.Helper()
-	return pgtest.ValueAt[int](t, i.url, "SELECT count(*) FROM messenger_inbox WHERE consumer = '"+lease.TransportName+"'")
+	return pgtest.ValueAt[int](t, i.url, "SELECT count(*) FROM messenger_inbox WHERE consumer = '"+reserved.Lease+"'")
 }
 
 func TestMoveGuide_RenameNeedsNoStep(t *testing.T) {
@@ -153,7 +153,7 @@ func TestRunbook_OnlyPlainRestoreCollidesOnLease(t *testing.T) {
 	failure := search(t, "fails with `(duplicate.*?)`", runbook)[0].text
 	i.terminal.run(t, command{
 		text:   `! pg_restore --data-only --table=messenger_inbox --dbname="$URL" backup.dump`,
-		output: "... " + failure + " ...\n...(" + lease.TransportName + ", ...\n...",
+		output: "... " + failure + " ...\n...(" + reserved.Lease + ", ...\n...",
 	})
 	must.Equal(t, i.records(t), 0, "records after a plain restore")
 

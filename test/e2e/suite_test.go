@@ -23,6 +23,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/inbox/reserved"
 	"github.com/messaginginbox/operator/test/support/apiserver"
 	"github.com/messaginginbox/operator/test/support/environment"
 	"github.com/messaginginbox/operator/test/support/manifests"
@@ -183,7 +184,7 @@ func (app team) count(t *testing.T, query string) int64 {
 // countRecords counts the inbox records, excluding lease rows.
 func (app team) countRecords(t *testing.T) int64 {
 	t.Helper()
-	return app.count(t, "SELECT count(*) FROM messenger_inbox WHERE consumer <> '"+v1alpha1.ReservedLeaseTransportName+"'")
+	return app.count(t, "SELECT count(*) FROM messenger_inbox WHERE consumer <> '"+reserved.Lease+"'")
 }
 
 func (app team) text(t *testing.T, query string) string {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/inbox/reserved"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
@@ -60,7 +60,7 @@ func (l leaseRow) expired(now time.Time) bool { return !now.Before(l.written.Add
 
 func (l leaseRow) stale(now time.Time) bool { return l.expired(now) && now.Sub(l.written) > 7*day }
 
-func (k key) isLease() bool { return !k.noTransport && k.transport == lease.TransportName }
+func (k key) isLease() bool { return !k.noTransport && k.transport == reserved.Lease }
 
 func (r records) withoutLeases() records {
 	rest := records{}
@@ -111,7 +111,7 @@ func (c *content) addLeases(d random, s timing) {
 		return
 	}
 	add := func(id string, age time.Duration) {
-		c.transports, c.ids = append(c.transports, new(lease.TransportName)), append(c.ids, &id)
+		c.transports, c.ids = append(c.transports, new(reserved.Lease)), append(c.ids, &id)
 		c.times = append(c.times, new(leaseTime(s.now.Add(-age))))
 	}
 	versions := []string{"v1 ", "v2 ", ""}
@@ -147,7 +147,7 @@ func (s *injector) writeLateLease(ctx context.Context) (fired bool, err error) {
 	err = pgx.BeginFunc(ctx, conn, func(tx pgx.Tx) error {
 		script := fmt.Sprintf(`SET lock_timeout = '5s'; LOCK TABLE {table} IN EXCLUSIVE MODE;
 			INSERT INTO {table} ("consumer", "message_id", "handled_at") VALUES ('%s', '%s', '%s')`,
-			lease.TransportName, lateRow.id(), leaseTime(time.Now()))
+			reserved.Lease, lateRow.id(), leaseTime(time.Now()))
 		if _, err = tx.Exec(ctx, s.table.sql(script)); err != nil {
 			return err
 		}
@@ -159,7 +159,7 @@ func (s *injector) writeLateLease(ctx context.Context) (fired bool, err error) {
 
 func (s *harness) deleteLateLease(ctx context.Context, t table) error {
 	return s.execute(ctx, t.sql(fmt.Sprintf(`DELETE FROM {table} WHERE "consumer" = '%s' AND "message_id" = '%s'`,
-		lease.TransportName, lateRow.id())))
+		reserved.Lease, lateRow.id())))
 }
 
 // checkLeaseRows checks that the run wrote only its own row, and deleted only stale ones.

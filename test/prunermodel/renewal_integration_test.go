@@ -14,6 +14,7 @@ import (
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/inbox/reserved"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/redelivery"
@@ -295,7 +296,7 @@ func (m *renewalModel) advance() { m.pass(step) }
 // pass lets time pass by backdating all rows.
 func (m *renewalModel) pass(duration time.Duration) {
 	if m.twoMarks {
-		id := pgtest.Value[string](m.t, m.conn, "SELECT message_id FROM messenger_inbox WHERE consumer = $1", lease.TransportName)
+		id := pgtest.Value[string](m.t, m.conn, "SELECT message_id FROM messenger_inbox WHERE consumer = $1", reserved.Lease)
 		row := lease.Decode(id, time.Time{})
 		row.Cutoffs[1] = row.Cutoffs[2]
 		m.exec("UPDATE messenger_inbox SET message_id = $1 WHERE message_id = $2", row.NewID(), id)
@@ -307,7 +308,7 @@ func (m *renewalModel) pass(duration time.Duration) {
 
 func (m *renewalModel) recordIDs() []string {
 	return pgtest.Values[string](m.t, m.conn, "SELECT message_id FROM messenger_inbox WHERE consumer <> $1",
-		lease.TransportName)
+		reserved.Lease)
 }
 
 // checkRecords checks the invariant: every message that can be redelivered has its record.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/inbox/reserved"
 	"github.com/messaginginbox/operator/internal/pruner"
 )
 
@@ -16,7 +16,7 @@ var (
 	oldTwo  = key{transport: "orders", id: "older"}
 	foreign = key{transport: "mails", id: "old"}
 	young   = key{transport: "orders", id: "young"}
-	ownRow  = key{transport: lease.TransportName, id: leaseRow{queues: ownQueues, marks: noTime}.id()}
+	ownRow  = key{transport: reserved.Lease, id: leaseRow{queues: ownQueues, marks: noTime}.id()}
 )
 
 // validObservation returns a correct run that deletes two records and keeps two.
@@ -127,7 +127,7 @@ func TestEvaluate_DetectsEachViolation(t *testing.T) {
 
 // addLease adds a lease row of another manifest.
 func addLease(o *observation, keep, age time.Duration) key {
-	k := key{transport: lease.TransportName, id: leaseRow{queues: "other", keep: keep, marks: noTime}.id()}
+	k := key{transport: reserved.Lease, id: leaseRow{queues: "other", keep: keep, marks: noTime}.id()}
 	o.before[k] = timestamp{at: noon.Add(-age)}
 	o.after[k] = o.before[k]
 	return k

@@ -36,7 +36,7 @@ func (t Target) open(ctx context.Context) (*postgres.Pool, error) {
 // doctrineTable returns the table and queue name of a Doctrine transport. The table is
 // schema-qualified if it was declared that way.
 func (t Target) doctrineTable() (table pgx.Identifier, queueName string) {
-	name := cmp.Or(t.Place.Table, t.option("table_name", "messenger_messages"))
+	name := cmp.Or(t.Place.Table, t.option("table_name", redelivery.DefaultQueueTable))
 	return strings.SplitN(name, ".", 2), cmp.Or(t.Place.Queue, t.option("queue_name", "default"))
 }
 

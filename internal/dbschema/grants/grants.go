@@ -11,6 +11,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
 // Roles names the database roles of the resource's connection URLs. The caller supplies them,
@@ -116,7 +117,7 @@ func queueGrants(spec *v1alpha1.MessagingInboxSpec, role string) (grants []grant
 		if !scanned || hasOwnConnection {
 			continue
 		}
-		name := strings.SplitN(cmp.Or(string(queue.Table), "messenger_messages"), ".", 2)
+		name := strings.SplitN(cmp.Or(string(queue.Table), redelivery.DefaultQueueTable), ".", 2)
 		if len(name) == 2 {
 			grants = append(grants, grant{role, onSchema, quote(name[0]), []string{"USAGE"}})
 		}

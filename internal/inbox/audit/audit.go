@@ -19,9 +19,8 @@ import (
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/errclass"
-	"github.com/messaginginbox/operator/internal/inbox/drill"
-	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/inbox/leasetable"
+	"github.com/messaginginbox/operator/internal/inbox/reserved"
 	"github.com/messaginginbox/operator/internal/inbox/tablestats"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
@@ -233,7 +232,6 @@ func (a *auditor) readTable(ctx context.Context, contract dbschema.Contract) (er
 		}
 	}
 	a.schema = contract.Schema
-	reserved := []string{lease.TransportName, drill.TransportName}
 	observed, err := dbschema.Inspect(ctx, a.conn, contract)
 	if err != nil {
 		return err
@@ -249,7 +247,7 @@ func (a *auditor) readTable(ctx context.Context, contract dbschema.Contract) (er
 		if _, lockErr := postgres.LockTable(ctx, tx, table, ""); lockErr != nil {
 			return lockErr
 		}
-		return tx.QueryRow(ctx, a.names.Replace(countRecordsSQL), reserved, CountLimit).Scan(&count)
+		return tx.QueryRow(ctx, a.names.Replace(countRecordsSQL), reserved.Names(), CountLimit).Scan(&count)
 	})
 	if err != nil {
 		return err
@@ -266,13 +264,11 @@ func (a *auditor) readTable(ctx context.Context, contract dbschema.Contract) (er
 		Bytes: counters.Bytes, EstimatedRecords: count,
 	}
 	a.leaseTable = leasetable.New(contract, observed)
-	return a.readTransports(ctx, contract, observed, reserved)
+	return a.readTransports(ctx, contract, observed)
 }
 
-func (a *auditor) readTransports(
-	ctx context.Context, contract dbschema.Contract, observed dbschema.Observed, reserved []string,
-) error {
-	found, err := tablestats.ReadTransports(ctx, a.conn, contract, observed, tablestats.Names{Known: reserved})
+func (a *auditor) readTransports(ctx context.Context, contract dbschema.Contract, observed dbschema.Observed) error {
+	found, err := tablestats.ReadTransports(ctx, a.conn, contract, observed, tablestats.Names{Known: reserved.Names()})
 	if err != nil {
 		return err
 	}

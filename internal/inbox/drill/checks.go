@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/messaginginbox/operator/internal/inbox/reserved"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/postgres/samedatabase"
 )
@@ -230,10 +231,10 @@ func (t *target) recordIsKept(ctx context.Context) (string, error) {
 	if err = t.timeIsKept(ctx); err != nil {
 		return "", err
 	}
-	if _, err = t.first.tx.Exec(ctx, t.run.table.gc, TransportName, recordID); err != nil {
+	if _, err = t.first.tx.Exec(ctx, t.run.table.gc, reserved.Drill, recordID); err != nil {
 		return "", err
 	}
-	tag, err := t.first.tx.Exec(ctx, t.run.table.remove, TransportName, allMessageIDs)
+	tag, err := t.first.tx.Exec(ctx, t.run.table.remove, reserved.Drill, allMessageIDs)
 	if err != nil {
 		return "", err
 	}
@@ -253,7 +254,7 @@ func (t *target) recordIsKept(ctx context.Context) (string, error) {
 func (t *target) timeIsKept(ctx context.Context) error {
 	var inTolerance bool
 	var stored, clock string
-	row := t.first.tx.QueryRow(ctx, t.run.table.time, TransportName, recordID)
+	row := t.first.tx.QueryRow(ctx, t.run.table.time, reserved.Drill, recordID)
 	if err := row.Scan(&inTolerance, &stored, &clock); err != nil {
 		return err
 	}

@@ -19,10 +19,6 @@ import (
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
-// TransportName is the reserved transport name of the drills' records. It is the same as
-// v1alpha1.ReservedTransportName; the resource refuses a transport with this name.
-const TransportName = "messaginginbox.drill"
-
 // Limits of a drill.
 const (
 	// checksDuration limits a whole drill, apart from the time to connect.

@@ -8,6 +8,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/errclass"
+	"github.com/messaginginbox/operator/internal/inbox/reserved"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
@@ -85,7 +86,7 @@ func (r *run) removeRecords(ctx context.Context, tx pgx.Tx) (removed int64, err 
 	if _, err = tx.Exec(ctx, `SELECT pg_advisory_xact_lock($1::int, $2::int)`, writersLock, r.table.lockKey()); err != nil {
 		return 0, err
 	}
-	tag, err := tx.Exec(ctx, r.table.remove, TransportName, allMessageIDs)
+	tag, err := tx.Exec(ctx, r.table.remove, reserved.Drill, allMessageIDs)
 	if err != nil {
 		return 0, err
 	}
@@ -134,7 +135,7 @@ func (r *run) reconnectAndCleanUp(ctx context.Context) error {
 // records counts the drill records with the given IDs that are visible to q.
 func (t table) records(ctx context.Context, q postgres.Querier, ids ...string) (int64, error) {
 	var count int64
-	err := q.QueryRow(ctx, t.count, TransportName, ids).Scan(&count)
+	err := q.QueryRow(ctx, t.count, reserved.Drill, ids).Scan(&count)
 	return count, err
 }
 

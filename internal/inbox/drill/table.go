@@ -8,6 +8,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/inbox/reserved"
 )
 
 // Message IDs are fixed, so that a killed drill's records can be found through the unique key in a
@@ -19,7 +20,7 @@ var (
 )
 
 func messageID(purpose string) string {
-	sum := sha256.Sum256([]byte(TransportName + "/" + purpose))
+	sum := sha256.Sum256([]byte(reserved.Drill + "/" + purpose))
 	return hex.EncodeToString(sum[:16])
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/messaginginbox/operator/internal/inbox/reserved"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
@@ -98,7 +99,7 @@ func (w *worker) insert(ctx context.Context, id string) (outcome, error) {
 	if err != nil {
 		return outcome{}, err
 	}
-	tag, err := savepoint.Exec(ctx, w.run.table.insert, TransportName, id)
+	tag, err := savepoint.Exec(ctx, w.run.table.insert, reserved.Drill, id)
 	result := outcome{rows: tag.RowsAffected(), duplicate: isDuplicate(err)}
 	switch {
 	case result.duplicate:

@@ -10,8 +10,6 @@ import (
 )
 
 const (
-	// TransportName is the reserved transport name of lease rows.
-	TransportName = "messaginginbox.lease"
 
 	// idFormat is a row's message id. The suffix is random, so that a restored row collides with no later one.
 	// Users' tables store it: raise the version if the form or the meaning of a field changes. Every version
@@ -54,7 +52,7 @@ func Digest(names ...string) string {
 	return fmt.Sprintf("%.4x", sha256.Sum256(fmt.Appendf(nil, "%q", set)))
 }
 
-// Row is a row of the inbox table under TransportName.
+// Row is a row of the inbox table under a reserved transport name.
 type Row struct {
 	// ID and Written are the columns message_id and handled_at. The id encodes the other fields.
 	ID      string

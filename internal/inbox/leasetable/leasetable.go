@@ -17,6 +17,7 @@ import (
 	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/inbox/reserved"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
@@ -26,7 +27,7 @@ const MaxRows = 1000
 var limits = postgres.Limits{StatementTimeout: 5 * time.Second, LockTimeout: 500 * time.Millisecond}
 
 // IsRecord is an SQL condition that excludes lease rows.
-const IsRecord = `"consumer" IS DISTINCT FROM '` + lease.TransportName + `'`
+const IsRecord = `"consumer" IS DISTINCT FROM '` + reserved.Lease + `'`
 
 // Changed is an SQL condition that is true if a row was added or written since the rows were read.
 // Its parameter, whose number replaces %d, is lease.Set.IDs. The caller fills in {table}.
@@ -38,7 +39,7 @@ const Changed = `EXISTS (SELECT FROM {table} AS lease WHERE ` + isLease + ` AND 
 const OneOf = isLease + ` AND ` + rowID + ` = ANY ($%d::text[])`
 
 // isLease is an SQL condition that selects lease rows.
-const isLease = `"consumer" = '` + lease.TransportName + `'`
+const isLease = `"consumer" = '` + reserved.Lease + `'`
 
 // rowID is a row's message id, bounded in case the column is wider than Symfony's.
 const rowID = `left(coalesce("message_id"::text, ''), 200)`
@@ -48,10 +49,10 @@ const (
 	selectClock = `SELECT clock_timestamp() FROM set_config('enable_seqscan', 'off', true)`
 	selectRows  = `SELECT ` + rowID + `, "handled_at" FROM {table} WHERE ` + isLease + ` LIMIT $1`
 	// lockRows excludes other runs, so that two first runs do not both insert a row.
-	lockRows  = `SELECT pg_advisory_xact_lock(hashtextextended('` + lease.TransportName + `' || $1::text, 0))`
+	lockRows  = `SELECT pg_advisory_xact_lock(hashtextextended('` + reserved.Lease + `' || $1::text, 0))`
 	insertRow = `
 INSERT INTO {table} ("consumer", "message_id", "handled_at")
-VALUES ('` + lease.TransportName + `', $1::text, {now})`
+VALUES ('` + reserved.Lease + `', $1::text, {now})`
 	// Rows are updated in place, so that they do not count as inserted or deleted records.
 	updateRow = `
 UPDATE {table} SET "message_id" = $1::text, "handled_at" = {now}
@@ -110,7 +111,7 @@ func (t Table) read(ctx context.Context, tx pgx.Tx) (lease.Set, error) {
 	})
 	if err == nil && len(set.Rows) > MaxRows {
 		err = mismatch("%s has over %d rows of the transport %s, of which runs need one: find out what writes the others",
-			t.name, MaxRows, lease.TransportName)
+			t.name, MaxRows, reserved.Lease)
 	}
 	return set, err
 }
@@ -157,7 +158,7 @@ func (t Table) write(ctx context.Context, tx pgx.Tx, writes []lease.Write) error
 	for _, w := range writes {
 		if !slices.Contains(set.IDs(), w.ID) {
 			return mismatch("a trigger or rule of %s discards the INSERT or UPDATE of rows with the transport name %s: "+
-				"exempt these rows from it", t.name, lease.TransportName)
+				"exempt these rows from it", t.name, reserved.Lease)
 		}
 	}
 	return nil
@@ -181,10 +182,10 @@ func (t Table) explain(err error) error {
 			t.name, display.Printable(rejection.Message))
 	case rejection.Code == checkViolation && rejection.ConstraintName == "":
 		return mismatch("%s has no partition for the transport %s: create a partition FOR VALUES IN ('%[2]s')",
-			t.name, lease.TransportName)
+			t.name, reserved.Lease)
 	default:
 		return mismatch("a constraint of %s rejects rows with the transport name %s (SQLSTATE %s): exempt these rows from it",
-			t.name, lease.TransportName, rejection.Code)
+			t.name, reserved.Lease, rejection.Code)
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/inbox/reserved"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -92,8 +93,8 @@ func TestRecord_WritesToEveryTableKind(t *testing.T) {
 func TestRecord_ExplainsRejectedRow(t *testing.T) {
 	t.Parallel()
 	for message, ddl := range map[string]string{
-		"has no partition for the transport " + lease.TransportName: listPartitions,
-		"rejects rows with the transport name":                      plainTable + "; ALTER TABLE inbox ADD CHECK (consumer = 'orders')",
+		"has no partition for the transport " + reserved.Lease: listPartitions,
+		"rejects rows with the transport name":                 plainTable + "; ALTER TABLE inbox ADD CHECK (consumer = 'orders')",
 	} {
 		_, err := newFixture(t, ddl).record(week)
 		must.Fail(t, err, message)
@@ -116,7 +117,7 @@ func TestRecord_OverwritesRestoredRow(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, plainTable)
 	restored := must.Get(f.record(week)).Or(t).Row.NewID()
-	pgtest.Execute(t, f.conn, fmt.Sprintf("INSERT INTO inbox VALUES ('%s', '%s', '2020-01-01')", lease.TransportName, restored))
+	pgtest.Execute(t, f.conn, fmt.Sprintf("INSERT INTO inbox VALUES ('%s', '%s', '2020-01-01')", reserved.Lease, restored))
 	must.Equal(t, must.Get(f.record(week)).Or(t).Continued, false, "the run that finds both rows")
 	must.Equal(t, must.Get(f.record(week)).Or(t).Continued, true, "the next run")
 }
@@ -136,7 +137,7 @@ func TestChanged_DetectsEveryWrite(t *testing.T) {
 func TestRead_FailsWithTooManyRows(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, plainTable)
-	const insert = "INSERT INTO inbox SELECT '" + lease.TransportName + "', n, now() FROM generate_series(%d, %d) AS n"
+	const insert = "INSERT INTO inbox SELECT '" + reserved.Lease + "', n, now() FROM generate_series(%d, %d) AS n"
 	pgtest.Execute(t, f.conn, fmt.Sprintf(insert, 1, MaxRows))
 	must.Equal(t, len(f.read().Rows), MaxRows)
 	pgtest.Execute(t, f.conn, fmt.Sprintf(insert, 0, 0))

@@ -7,6 +7,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/policy"
+	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
 // Outbox names one of Prune.Queues whose overdue messages a run reports.
@@ -39,7 +40,7 @@ func unqualifiedTable(t *v1alpha1.Transport) string {
 		return ""
 	}
 	queue := cmp.Or(t.Queue, &v1alpha1.QueueSpec{})
-	table := cmp.Or(string(queue.Table), "messenger_messages")
+	table := cmp.Or(string(queue.Table), redelivery.DefaultQueueTable)
 	return table[strings.LastIndex(table, ".")+1:]
 }
 

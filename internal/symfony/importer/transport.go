@@ -192,7 +192,7 @@ func (r *Result) importDoctrineQueue(s *section, t *messenger.Transport) {
 	if !tableName.MatchString(table) {
 		r.reject(t.QueueTable(), notTableName)
 	}
-	s.set("queue.table", table, messenger.DefaultQueueTable, sameTable)
+	s.set("queue.table", table, redelivery.DefaultQueueTable, sameTable)
 }
 
 func (r *Result) importRedisQueue(s *section, t *messenger.Transport) {

@@ -25,7 +25,7 @@ func (t *Transport) QueueName() Value {
 }
 
 // QueueTable returns the table of a Doctrine transport.
-func (t *Transport) QueueTable() Value { return t.optionOr("table_name", DefaultQueueTable) }
+func (t *Transport) QueueTable() Value { return t.optionOr("table_name", redelivery.DefaultQueueTable) }
 
 // Group returns the consumer group of a Redis transport, or "" for other types. It must not be printed.
 func (t *Transport) Group() string {

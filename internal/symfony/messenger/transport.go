@@ -10,11 +10,8 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// Symfony's default table names.
-const (
-	DefaultInboxTable = "messenger_inbox"
-	DefaultQueueTable = "messenger_messages"
-)
+// DefaultInboxTable is Symfony's default name of the inbox table.
+const DefaultInboxTable = "messenger_inbox"
 
 // Transport is a configured transport.
 type Transport struct {

@@ -9,6 +9,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/inbox/reserved"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
@@ -26,7 +27,7 @@ func Inbox(t testing.TB, databaseURL string, age time.Duration) {
 	conn := must.Get(pgx.Connect(t.Context(), databaseURL)).Or(t)
 	defer func() { _ = conn.Close(t.Context()) }()
 	updateLeases(t, conn, age)
-	must.Get(conn.Exec(t.Context(), updateRecords, lease.TransportName, age)).Or(t)
+	must.Get(conn.Exec(t.Context(), updateRecords, reserved.Lease, age)).Or(t)
 }
 
 // Leases makes all lease rows older by age, and leaves the records unchanged.
@@ -43,8 +44,8 @@ func updateLeases(t testing.TB, conn *pgx.Conn, age time.Duration) {
 	if fraction := age % time.Second; fraction > 0 {
 		age += time.Second - fraction
 	}
-	for _, id := range pgtest.Values[string](t, conn, selectLeaseRows, lease.TransportName) {
-		must.Get(conn.Exec(t.Context(), updateLeaseRow, lease.TransportName, id, LeaseID(id, age), age)).Or(t)
+	for _, id := range pgtest.Values[string](t, conn, selectLeaseRows, reserved.Lease) {
+		must.Get(conn.Exec(t.Context(), updateLeaseRow, reserved.Lease, id, LeaseID(id, age), age)).Or(t)
 	}
 }
 
