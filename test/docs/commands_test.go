@@ -107,7 +107,7 @@ func TestSymfonyGuides_RunAsDocumented(t *testing.T) {
 	correct := read(t, "test/docs/testdata/application/"+configFile)
 	mistaken := map[string]string{
 		importGuide: strings.Replace(correct, "inbox:", "retry_strategy: {max_retries: 10}\n        inbox:", 1),
-		lintGuide:   strings.Replace(correct, "doctrine_transaction", "validation", 1),
+		lintGuide:   strings.Replace(correct, "{inbox_transaction: [async]}", "validation", 1),
 	}
 	dir := t.TempDir()
 	must.Succeed(t, os.CopyFS(dir, os.DirFS("testdata/application")))

@@ -9,4 +9,4 @@ framework:
       failed: 'doctrine://default?queue_name=failed'
     buses:
       messenger.bus.default:
-        middleware: [doctrine_transaction]
+        middleware: [{inbox_transaction: [async]}]
