@@ -161,6 +161,8 @@ func TestFailedMessagesMayWait_CountsOldFailureQueueButNoWorkQueue(t *testing.T)
 		offRoute := "type: " + kind + ", inbox: false, queue: {name: another, secretRef: {name: queue}}"
 		must.Equal(t, failedMessagesMayWait(afterMove(t, offRoute), scan), true, kind, "old failure queue")
 		must.Equal(t, failedMessagesMayWait(afterMove(t, offRoute+", failureTransport: dead"), scan), false, kind, "work queue")
+		scan.Queues[0].Queue = "failed"
+		must.Equal(t, failedMessagesMayWait(afterMove(t, offRoute+", failureTransport: dead"), scan), true, kind, "another queue")
 	}
 }
 
