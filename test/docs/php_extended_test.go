@@ -10,7 +10,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/messaginginbox/operator/test/support/backdate"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -152,6 +154,41 @@ func testDependsOnConfiguration(t *testing.T, app phpApplication) {
 		[]string{sendOrder, consume}, outcome{failure: "database transaction", waiting: 1})
 }
 
+// A copy of an order waits in the old stream for longer than the period. Its retry must be skipped.
+func TestMoveGuide_RetryFromOldQueueIsSkipped(t *testing.T) {
+	t.Parallel()
+	const sendToTwoHandlers = "app send shipWithSecondHandler async" // It fails only the first time.
+	app := phpApplication{postgres: pgtest.Run(t, pgtest.Options{}), redis: brokers.RunRedis(t)}
+	stream := app.redis.URL() + "/failed?delete_after_ack=true" // the default since Symfony 6
+	url := app.newDatabase(t)
+	before := app.edited(t, map[string]string{"doctrine://default?queue_name=failed": stream})
+	for _, text := range []string{sendToTwoHandlers, sendToTwoHandlers, consume} {
+		before.console(t, url, text)
+	}
+	pgtest.ExecuteAt(t, url, symfony.InboxIndex, "INSERT INTO messenger_inbox VALUES ('async', 'not needed', now())",
+		"UPDATE messenger_inbox SET handled_at = now() - interval '40 days'")
+
+	transports := search(t, "(?s)    transports:\n(      dead:.*?)```", moveGuide)[0].text
+	after := app.edited(t, map[string]string{"failure_transport: failed": "failure_transport: dead"})
+	editConfig(t, after.dir, "      failed: 'doctrine://default?queue_name=failed'\n", transports)
+	editConfig(t, after.dir, "redis://localhost:6379/failed", stream)
+	cron := leasedInbox{url: url, dir: after.dir, terminal: newShell(t, after.dir)}
+	cron.terminal.run(t, command{text: "export INBOX_DATABASE_URL='" + url + "' INBOX_QUEUE_FAILED_URL='" + stream + "'"})
+	fragment := search(t, fragmentBlock, moveGuide)[0].text
+	cron.use(t, completeFragment(t, fragment+"  retention: {applicationPeriod: 365d, period: 30d}"), "orders")
+	for range 3 {
+		cron.prune(t)
+		backdate.Leases(t, url, 3*24*time.Hour)
+	}
+	must.Equal(t, cron.records(t), 1, "records after the hold")
+
+	after.console(t, url, search(t, "bin/console (messenger:failed:retry .*)", moveGuide)[0].text+" --force")
+	must.Equal(t, pgtest.ValueAt[string](t, url, "SELECT string_agg(result, ' ' ORDER BY id) FROM work"), "shipped billed")
+	messages := app.redis.Client()
+	must.Cleanup(t, messages.Close)
+	must.Equal(t, must.Get(messages.XLen(t.Context(), "failed").Result()).Or(t), 0, "messages in the old stream")
+}
+
 // outcome is the state after a scenario.
 type outcome struct {
 	// work lists the results that the application has stored, in order.
@@ -181,16 +218,23 @@ func (a phpApplication) edited(t *testing.T, replacements map[string]string) php
 	return edited
 }
 
+// newDatabase returns the URL of a database with the application's tables.
+func (a phpApplication) newDatabase(t *testing.T) string {
+	t.Helper()
+	url := a.postgres.NewDatabase(t)
+	pgtest.ExecuteAt(t, url, symfony.InboxTable, symfony.MessagesTable,
+		"CREATE TABLE work (id serial PRIMARY KEY, result text NOT NULL)", "CREATE SEQUENCE attempts")
+	return url
+}
+
 var failureLine = regexp.MustCompile(`(?m)^Failure: .*`)
 
 // check runs console commands in a subtest, with a new database.
 func (a phpApplication) check(t *testing.T, name string, commands []string, want outcome) {
 	t.Helper()
 	t.Run(name, func(t *testing.T) {
-		url := a.postgres.NewDatabase(t)
+		url := a.newDatabase(t)
 		db := pgtest.Connect(t, url)
-		pgtest.Execute(t, db, symfony.InboxTable, symfony.MessagesTable,
-			"CREATE TABLE work (id serial PRIMARY KEY, result text NOT NULL)", "CREATE SEQUENCE attempts")
 		var failures []string
 		for _, text := range commands {
 			failures = append(failures, failureLine.FindAllString(a.console(t, url, text), -1)...)
