@@ -105,7 +105,7 @@ func (v *validator) admit(object *unstructured.Unstructured) field.ErrorList {
 }
 
 // offerUnit rewrites the error for a duration that is a bare number. Such a value was probably copied from
-// Symfony's settings, which are in seconds. But a small number for an age means days.
+// Symfony's settings, which are in seconds. But a retention or maxAge below 3600 probably means days.
 func offerUnit(violation *field.Error) {
 	value, _ := violation.BadValue.(string)
 	number, err := strconv.ParseUint(value, 10, 32)

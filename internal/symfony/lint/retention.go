@@ -47,7 +47,7 @@ var retentionTooShort = &Rule{
 	},
 }
 
-// checkPeriod reports a manifest's period that is below a bounded requirement, which every run refuses.
+// checkPeriod reports a manifest's period below a bounded requirement. Every run refuses such a period.
 func (s *subject) checkPeriod(spec inboxSpec, requirement redelivery.Requirement, report reporter) {
 	if spec.imported || spec.Retention.Period == nil {
 		return

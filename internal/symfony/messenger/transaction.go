@@ -8,8 +8,8 @@ import (
 
 // The middleware that opens a transaction.
 const (
-	// InboxTransaction is the service of docs/examples/InboxTransactionMiddleware.php. Its arguments are
-	// the transports whose messages get a transaction.
+	// InboxTransaction is the service of docs/examples/InboxTransactionMiddleware.php. Its arguments on
+	// a bus are the transports whose messages get a transaction.
 	InboxTransaction = "inbox_transaction"
 	// ORMTransaction wraps the whole bus. Its argument is an entity manager.
 	ORMTransaction = "doctrine_transaction"
@@ -59,8 +59,9 @@ func (d *Doctrine) TransactionConnection(m Middleware, inbox Inbox) string {
 
 var connectionService = regexp.MustCompile(`^@doctrine\.dbal\.([\w.-]{1,100})_connection$`)
 
-// inboxTransactionConnection reads the connection from the service's definition. If that names none,
-// an inbox on the default connection is assumed to have the documented definition.
+// inboxTransactionConnection reads the connection from the service's definition. If the definition
+// is missing or names no connection, the service is assumed to match an inbox on the default
+// connection. For any other inbox, the result is "".
 func (d *Doctrine) inboxTransactionConnection(inbox Inbox) string {
 	for _, argument := range d.inboxTransaction.Get("arguments").children {
 		if match := connectionService.FindStringSubmatch(argument.text); match != nil {
