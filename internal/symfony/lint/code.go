@@ -31,22 +31,22 @@ var batchHandler = &Rule{
 	},
 }
 
-// checkBatchTransport reports a transport whose batch handlers run in a transaction. One bus without
-// a transaction is enough to pass, because the configuration does not show which bus the messages use.
+// checkBatchTransport reports a transport whose batch handlers can run in a transaction. Every bus
+// counts, because the configuration does not show which bus the messages use.
 func (s *subject) checkBatchTransport(t *messenger.Transport, report reporter) {
 	if t.HasInbox {
 		report(t.At, "%q has batch handlers and an inbox", t.Name)
 		return
 	}
-	if slices.ContainsFunc(s.Buses, func(bus messenger.Bus) bool { return len(bus.Transactions(t)) == 0 }) {
-		return
-	}
-	bus := s.Buses[0]
-	if name := bus.Transactions(t)[0].Name; name == messenger.InboxTransaction {
-		report(bus.At, "%q has batch handlers, but inbox_transaction lists it", t.Name)
-	} else {
-		report(bus.At, "%q has batch handlers, but %s wraps every transport: "+
-			"flush in each handler, and replace it with inbox_transaction", t.Name, name)
+	for _, bus := range s.Buses {
+		for _, m := range bus.Transactions(t) {
+			if m.Name == messenger.InboxTransaction {
+				report(bus.At, "%q has batch handlers, but inbox_transaction lists it", t.Name)
+			} else {
+				report(bus.At, "%q has batch handlers, but %s wraps every transport: "+
+					"flush in each handler, and replace it with inbox_transaction", t.Name, m.Name)
+			}
+		}
 	}
 }
 

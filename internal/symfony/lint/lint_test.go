@@ -306,7 +306,7 @@ func TestRun_ComparesConnectionOfInboxTransaction(t *testing.T) {
 func TestRun_AcceptsBatchHandlersOnlyOutsideTransaction(t *testing.T) {
 	for _, test := range []struct{ declaredOn, buses, want string }{
 		{"bulk", middleware("inbox_transaction: [orders]"), "errors: 0, warnings: 0, notes: 0"},
-		{"bulk", "messenger: {buses: {events: {middleware: [inbox_transaction: [orders]]}}}", "errors: 0, warnings: 0, notes: 0"},
+		{"bulk", "messenger: {buses: {events: {middleware: [inbox_transaction: [orders]]}}}", "wraps every transport"},
 		{"", middleware("inbox_transaction: [orders]"), "src/Indexer.php: uses BatchHandlerInterface"},
 		{"orders", middleware("inbox_transaction: [orders]"), `"orders" has batch handlers and an inbox`},
 		{"bulk", middleware("inbox_transaction: [orders, bulk]"), `"bulk" has batch handlers, but inbox_transaction lists it`},
