@@ -175,8 +175,8 @@ func classify(err error, a attempt, unrecognized string) errclass.Failure {
 func classifyTLS(err error, variables tlscert.Variables) (errclass.Failure, bool) {
 	message, found := tlscert.DescribeError(err, variables, "")
 	if errors.As(err, new(x509.HostnameError)) {
-		message += ". If its CA signs only this server, as on Cloud SQL, use caSecretRef with sslMode: require instead, " +
-			"and at most sslmode=verify-ca in the URL"
+		message += ". If its CA signs only this server, as on Cloud SQL, provide that CA and set sslmode=verify-ca " +
+			"in the URL. In spec.database, use caSecretRef with sslMode: require"
 	}
 	if found {
 		return waitingOnUser(errclass.ReasonTLSFailed, message), true

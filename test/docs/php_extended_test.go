@@ -132,7 +132,7 @@ func testRecoversFromHandler(t *testing.T, app phpApplication) {
 		"catchDuplicateKey":            "SQLSTATE[25P02]",
 		"leaveTransactionOpen":         "left a transaction open",
 		"leaveTransactionOpenAndThrow": "warehouse is closed",
-		"closeConnection":              "ended that of the inbox",
+		"closeConnection":              "ended the inbox transaction",
 		"loseConnection":               "connection",
 		"loseConnectionAndThrow":       "warehouse is closed",
 	} {
@@ -149,7 +149,7 @@ func testDependsOnConfiguration(t *testing.T, app phpApplication) {
 	withMiddleware(pingAndClose+", "+documentedMiddleware).check(t, "ping and close come first",
 		[]string{sendOrder, sendOrder, consume}, outcome{work: []string{"shipped"}, records: 1})
 	withMiddleware(documentedMiddleware+", "+pingAndClose).check(t, "ping and close come last",
-		[]string{sendOrder, consume}, outcome{failure: "ended that of the inbox", waiting: 1})
+		[]string{sendOrder, consume}, outcome{failure: "ended the inbox transaction", waiting: 1})
 	withMiddleware("{inbox_transaction: [plain]}").check(t, "inbox transport is not listed",
 		[]string{sendOrder, consume}, outcome{failure: "database transaction", waiting: 1})
 }

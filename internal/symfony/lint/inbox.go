@@ -41,7 +41,7 @@ const addTransaction = "Add the middleware inbox_transaction to the bus, and lis
 var transactionMissing = &Rule{
 	ID:       "inbox-without-transaction",
 	Severity: Error,
-	Summary:  "The default bus opens no transaction, so the inbox fails every message.",
+	Summary:  "The default bus opens no transaction for a transport with an inbox, so its messages fail.",
 	Fix: addTransaction +
 		" If your own middleware opens the transaction, pass --ignore inbox-without-transaction to inbox lint.",
 	Causes: []*Rule{fileNotRead},
