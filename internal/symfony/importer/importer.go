@@ -292,7 +292,7 @@ func (r *Result) importDiscards() {
 
 func (r *Result) noteAssumptions() {
 	for _, name := range policy.UnusedFailureTransports(r.Spec) {
-		if !isBeingDrained(r.config.Transport(name)) {
+		if !r.isBeingDrained(r.config.Transport(name)) {
 			r.note("The input shows no transport that sends its failed messages to %[1]q. Set failure_transport: %[1]s.", name)
 		}
 	}

@@ -122,6 +122,23 @@ func TestImport_KeepsOldFailureQueueThatNamesItself(t *testing.T) {
 	}
 }
 
+func TestCompare_RequiresScanOfOldFailureQueue(t *testing.T) {
+	for _, old := range []string{"redis://h/failed", "doctrine://legacy"} {
+		config := load(t, "failed: {dsn: '"+old+"', failure_transport: failed}, "+
+			"a: {dsn: 'amqp://h', inbox: true, failure_transport: dead}, dead: 'doctrine://default'")
+		for field, edit := range map[string]func(*v1alpha1.Transport){
+			"scan":                 func(failed *v1alpha1.Transport) { failed.Scan = new(false) },
+			"queue.secretRef.name": func(failed *v1alpha1.Transport) { failed.Queue = nil },
+		} {
+			result, _ := render(t, config, Options{})
+			edit(&result.Spec.Transports[0])
+			differences := must.Get(Compare(config, &v1alpha1.MessagingInbox{Spec: *result.Spec})).Or(t)
+			must.Equal(t, len(differences), 1, old, field)
+			must.Equal(t, differences[0].Field, field, old)
+		}
+	}
+}
+
 func withFailureQueue(t *testing.T, dsn string) *messenger.Configuration {
 	t.Helper()
 	return load(t, "a: {dsn: 'amqp://h', inbox: true, failure_transport: f}, f: '"+dsn+"'")

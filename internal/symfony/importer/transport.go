@@ -167,13 +167,17 @@ func intOrString(number float64) any {
 // importQueue says where a scan finds the transport's messages. A scan of the wrong table or stream would
 // find no waiting message, and so permit deleting records that are still needed.
 func (r *Result) importQueue(s *section, t *messenger.Transport) {
-	isWorkQueue := !r.config.IsFailureTransport(t) && !r.config.IsOutbox(t) && !isBeingDrained(t)
+	isWorkQueue := !r.config.IsFailureTransport(t) && !r.config.IsOutbox(t) && !r.isBeingDrained(t)
 	runsCanScan := r.Unsupported == nil // Runs need an inbox in PostgreSQL.
 	switch {
 	case t.Type == redelivery.Doctrine:
 		r.importDoctrineQueue(s, t)
 	case t.Type == redelivery.Redis && !isWorkQueue && runsCanScan:
 		r.importRedisQueue(s, t)
+	}
+	// No window covers an old failure queue, so only a scan keeps its records.
+	if s.url != "" && r.isBeingDrained(t) {
+		s.set("scan", true, true, equal)
 	}
 }
 
@@ -201,7 +205,11 @@ func (r *Result) importRedisQueue(s *section, t *messenger.Transport) {
 		return
 	}
 	s.url = "the DSN of " + t.Name
-	s.set("queue.secretRef.name", r.secretFor("redis", t.BrokerID(), s.url), "", nil)
+	var match matcher // A failure queue on a route can declare maxAge instead.
+	if r.isBeingDrained(t) {
+		match = present
+	}
+	s.set("queue.secretRef.name", r.secretFor("redis", t.BrokerID(), s.url), "", match)
 	// Always write the name. Transports on one server share a Secret, whose DSN may name another stream.
 	s.set("queue.name", r.queueName(t), "", equalIfSet)
 }
@@ -217,8 +225,9 @@ func (r *Result) queueName(t *messenger.Transport) string {
 
 // isBeingDrained reports whether a transport is configured like the old failure queue after a move: it names
 // itself as its failure transport, so that messenger:failed:retry still finds it.
-func isBeingDrained(t *messenger.Transport) bool {
-	return !t.HasInbox && t.Get("failure_transport").Text() == t.Name
+func (r *Result) isBeingDrained(t *messenger.Transport) bool {
+	namesItself := t.Get("failure_transport").Text() == t.Name
+	return namesItself && !t.HasInbox && !r.config.IsFailureTransport(t)
 }
 
 // skipUnrelatedDatabases sets scan: false on the transports of a database that holds no failure queue and
@@ -227,7 +236,7 @@ func (r *Result) skipUnrelatedDatabases() {
 	failuresAndOutboxes := policy.ScannedFailuresAndOutboxes(r.Spec)
 	neededConnections := map[string]bool{}
 	for i, t := range r.config.Transports {
-		needsScan := isBeingDrained(t) || slices.Contains(failuresAndOutboxes, &r.Spec.Transports[i])
+		needsScan := r.isBeingDrained(t) || slices.Contains(failuresAndOutboxes, &r.Spec.Transports[i])
 		if t.Type == redelivery.Doctrine && needsScan {
 			neededConnections[t.Connection()] = true
 		}
@@ -241,6 +250,7 @@ func (r *Result) skipUnrelatedDatabases() {
 		}
 		declared.Scan = new(false)
 		r.transports[i].set("scan", false, true, nil)
+		r.note("Transport %q has scan: false. If failed messages still wait there, follow docs/guides/move.md.", t.Name)
 		// The secretRef stays, because it says that the table is not in the inbox's database. Nothing reads it.
 		r.transports[i].url = ""
 		r.secrets = slices.DeleteFunc(r.secrets, func(s secret) bool { return s.name == declared.Queue.SecretRef.Name })

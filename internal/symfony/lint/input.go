@@ -80,6 +80,7 @@ var manifestDiffers = &Rule{
 	Severity: Error,
 	Summary:  "The manifest differs from the configuration, so a run may delete records that are needed.",
 	Fix: "Correct whichever of the two is wrong. If a failure queue has moved, keep the old one declared, " +
+		"and let it name itself as its failure_transport, " +
 		"as docs/guides/move.md describes. Otherwise inbox import prints a matching manifest, " +
 		"but without your edits, such as spec.retention.period.",
 	check: func(s *subject, report reporter) {
