@@ -25,8 +25,8 @@ const environmentHelp = `Environment variables take the place of the manifest's 
 cluster requires:
 
   INBOX_DATABASE_URL      the inbox's database, including its Doctrine queues
-  INBOX_QUEUE_<NAME>_URL  a failure transport or outbox: in Redis if it has
-                          queue, in another database if it has queue.secretRef;
+  INBOX_QUEUE_<NAME>_URL  a scanned transport that has queue.secretRef, in
+                          Redis or in another database;
                           <NAME> is the transport's name in upper case, with _
                           for all but letters and digits
 

@@ -69,7 +69,7 @@ func ScannedTransports(spec *v1alpha1.MessagingInboxSpec) []*v1alpha1.Transport 
 // isScannedByURL reports whether a transport is scanned although no other transport refers to it. It may be
 // a former failure queue, and the search of the inbox's schema cannot find it.
 func isScannedByURL(t *v1alpha1.Transport) bool {
-	// Such a transport needs a secretRef merely to say that its table is not in the inbox's database.
+	// A Doctrine transport with an inbox has a secretRef merely to say that its table is in another database.
 	isDoctrineWorkQueue := t.Type == v1alpha1.TransportDoctrine && t.HasInbox()
 	return hasOwnURL(t) && canScan(t) && !isDoctrineWorkQueue
 }

@@ -47,8 +47,8 @@ type Message struct {
 	IDs []string
 	// Unreadable reports that the message may have an id that is not in IDs.
 	Unreadable bool
-	// InWorkQueue reports that Queue is known not to be the queue of a FailureOrOutbox target, because every
-	// such target in the message's table names another queue. ScanOtherTables sets it for every declared table.
+	// InWorkQueue reports that Queue belongs to no FailureOrOutbox target: its target has another role, or every
+	// such target in its table names another queue. ScanOtherTables sets it for every declared table.
 	InWorkQueue bool
 	// Transport is the only target whose queue holds the message. It is empty if that is not known.
 	Transport string

@@ -42,8 +42,8 @@ type Ends struct {
 	// HasOldest, HasNeeded and HasRecent report whether the Followed records were found. A record without
 	// an ID is never found.
 	HasOldest, HasNeeded, HasRecent bool
-	// Oldest is the oldest record. Needed is the oldest within the neededAge of ReadEnds, and Recent is the
-	// newest. Those two are at least ten minutes old.
+	// Oldest is the oldest record. Recent is the newest record that is at least ten minutes old, and Needed
+	// is the oldest such record within the neededAge of ReadEnds.
 	Oldest, Needed, Recent Record
 }
 

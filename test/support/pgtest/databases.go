@@ -39,7 +39,7 @@ func (s *Server) Exec(ctx context.Context, database, statement string, arguments
 func (s *Server) NewDatabase(t testing.TB, options ...string) string {
 	t.Helper()
 	name := databaseName(t.Name())
-	if s.version >= 15 { // Older versions always copy files, which is faster without fsync.
+	if s.version >= 15 { // Copying files is faster without fsync. Older versions have no other strategy.
 		options = append([]string{"STRATEGY file_copy"}, options...)
 	}
 	must.Succeed(t, s.CreateDatabase(context.Background(), name, options...))
