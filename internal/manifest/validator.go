@@ -112,13 +112,13 @@ func offerUnit(violation *field.Error) {
 	if err != nil {
 		return
 	}
-	inSeconds := time.Duration(number) * time.Second
+	duration := time.Duration(number) * time.Second
 	isAge := strings.HasPrefix(violation.Field, "spec.retention.") || strings.HasSuffix(violation.Field, ".maxAge")
-	if isAge && number > 0 && inSeconds < time.Hour {
+	if isAge && number > 0 && duration < time.Hour {
 		violation.Detail = fmt.Sprintf("needs a unit; if the value is in days, write %dd", number)
 		return
 	}
-	violation.Detail = "needs a unit; if the value is in seconds, write " + display.Duration(inSeconds)
+	violation.Detail = "needs a unit; if the value is in seconds, write " + display.Duration(duration)
 }
 
 // quoteDurations turns each number in a duration field into a string, and returns the changed value.

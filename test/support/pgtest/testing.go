@@ -64,7 +64,8 @@ func startShared(ctx context.Context, o Options) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s, s.Exec(ctx, "postgres", "ALTER ROLE "+Superuser+" PASSWORD '"+scramSecret(s.password)+"'")
+	err = s.Exec(ctx, "postgres", "ALTER ROLE "+Superuser+" PASSWORD '"+scramSecret(s.password)+"'")
+	return s, err
 }
 
 // Run starts a server for one test, and stops it at the end of the test.
