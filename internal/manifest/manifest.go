@@ -158,6 +158,20 @@ func parseDocument(document []byte, optionalSecrets bool) (inbox *v1alpha1.Messa
 	return inbox, "", err
 }
 
+// isWorkQueueWithoutURL reports whether a transport has an inbox and a queue without a secretRef, and is
+// neither a failure transport nor an outbox.
+func isWorkQueueWithoutURL(t map[string]any, transports []any) bool {
+	name, _ := t["name"].(string)
+	for _, item := range transports {
+		if other, _ := item.(map[string]any); other["failureTransport"] == name || other["outbox"] == name {
+			return false
+		}
+	}
+	queue, hasQueue := t["queue"].(map[string]any)
+	hasInbox := t["inbox"] != false
+	return hasInbox && hasQueue && queue["secretRef"] == nil
+}
+
 // addSecretRefs fills in the references that the CRD requires. Malformed fields are left to validation.
 func addSecretRefs(spec map[string]any) {
 	add := func(parent any, name string) {
@@ -172,6 +186,9 @@ func addSecretRefs(spec map[string]any) {
 	transports, _ := spec["transports"].([]any)
 	for _, item := range transports {
 		if t, _ := item.(map[string]any); t["type"] == "redis" {
+			if t["scan"] == nil && isWorkQueueWithoutURL(t, transports) {
+				t["scan"] = false // The added reference would otherwise make runs ask for a URL.
+			}
 			// Each transport has its own variable, but queues with equal references count as one. A digest
 			// of the transport's name is distinct and always a valid Secret name.
 			add(t["queue"], fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, t["name"]))))
