@@ -43,6 +43,7 @@ linters:
             - "**/internal/schedule/*.go"
             - "**/internal/display/*.go"
             - "**/internal/errclass/*.go"
+            - "**/internal/broker/queuesource/*.go"
             - "**/internal/inbox/lease/*.go"
             - "**/internal/inbox/reserved/*.go"
             - "!$test"
@@ -55,6 +56,7 @@ linters:
             - github.com/messaginginbox/operator/internal/schedule$
             - github.com/messaginginbox/operator/internal/display$
             - github.com/messaginginbox/operator/internal/errclass$
+            - github.com/messaginginbox/operator/internal/broker/queuesource$
             - github.com/messaginginbox/operator/internal/inbox/lease$
             - github.com/messaginginbox/operator/internal/inbox/reserved$
           deny:

@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/broker/queuesource"
 	"github.com/messaginginbox/operator/internal/inbox/tablestats"
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/telemetry/metrics"
@@ -172,7 +173,7 @@ func oldestScannedMessages(
 	byQueue := map[queueKey]*metav1.Time{}
 	var oldestUndeclared *metav1.Time
 	for _, queue := range scan.Queues { // oldest first
-		key := queueKey{name: queue.Queue, isStream: queue.Table == ""}
+		key := queueKey{name: queue.Queue, isStream: queuesource.Parse(queue.Source).IsStream()}
 		byQueue[key] = cmp.Or(byQueue[key], queue.OldestMessage)
 		if !declared[queue.Queue] {
 			oldestUndeclared = cmp.Or(oldestUndeclared, queue.OldestMessage)

@@ -70,7 +70,7 @@ spec:
 			scan := &v1alpha1.ScanResult{RecordsRenewed: 7}
 			for i, queue := range test.queues {
 				oldest := metav1.NewTime(now.Add(time.Duration(i-40) * day))
-				scan.Queues = append(scan.Queues, v1alpha1.ScannedQueue{Table: "public.messenger_messages", Queue: queue, OldestMessage: &oldest})
+				scan.Queues = append(scan.Queues, v1alpha1.ScannedQueue{Queue: queue, OldestMessage: &oldest})
 			}
 			inbox := &v1alpha1.MessagingInbox{Spec: must.Get(manifest.Parse("inbox.yaml", []byte(document))).Or(t)[0].Spec}
 			inbox.Spec.Transports[1].Queue = test.queue
@@ -100,7 +100,7 @@ func TestOldestScannedMessages_IgnoresTableRowsForRedisTransport(t *testing.T) {
 	spec.Transports[1].Queue.SecretRef = &v1alpha1.SecretKeyReference{Name: "redis"}
 	row, entry := metav1.Unix(1, 0), metav1.Unix(2, 0)
 	scan := &v1alpha1.ScanResult{Queues: []v1alpha1.ScannedQueue{
-		{Table: "public.messenger_messages", Queue: "failed", OldestMessage: &row},
+		{Source: "public.messenger_messages", Queue: "failed", OldestMessage: &row},
 		{Source: "stream dead at redis://redis:6379", Queue: "failed", OldestMessage: &entry},
 	}}
 	must.Equal(t, oldestScannedMessages(spec, scan)["failed"].Unix(), 2)

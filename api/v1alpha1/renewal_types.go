@@ -64,9 +64,6 @@ type ScannedOutbox struct {
 type ScannedQueue struct {
 	// source is the table or stream that was scanned.
 	Source string `json:"source"`
-	// table is the source as SCHEMA.NAME, without its server. It is unset for a stream.
-	// +optional
-	Table string `json:"table,omitempty"`
 	// queue is the queue_name in a table, or the transport of a stream. It is unset for an empty source.
 	// +optional
 	Queue string `json:"queue,omitempty"`

@@ -10,7 +10,7 @@ import (
 )
 
 func TestStatus_StaysSmall(t *testing.T) {
-	const limit = 81
+	const limit = 80
 	var definition apiextensionsv1.CustomResourceDefinition
 	must.Succeed(t, yaml.Unmarshal(Definition, &definition))
 	n := leafFields(definition.Spec.Versions[0].Schema.OpenAPIV3Schema.Properties["status"])

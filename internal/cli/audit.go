@@ -15,6 +15,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
+	"github.com/messaginginbox/operator/internal/broker/queuesource"
 	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/inbox/audit"
 	"github.com/messaginginbox/operator/internal/policy"
@@ -237,7 +238,7 @@ func hasReadTableOf(t *v1alpha1.Transport, r audit.Report) bool {
 		schema, _, _ := strings.Cut(r.Table, ".")
 		table = schema + "." + table
 	}
-	return slices.ContainsFunc(r.Queues, func(q queuescan.Queue) bool { return q.Source == queuescan.ParseSource(table) })
+	return slices.ContainsFunc(r.Queues, func(q queuescan.Queue) bool { return q.Source == queuesource.Parse(table) })
 }
 
 // reportOmissions prints which messages the list leaves out, and fails if reading a queue failed.

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/broker/queuesource"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
@@ -51,11 +52,12 @@ func failedMessagesMayWait(spec *v1alpha1.MessagingInboxSpec, scan *v1alpha1.Sca
 
 // isQueueOf reports whether a scanned queue is known to be the queue of the transport.
 func isQueueOf(t *v1alpha1.Transport, q v1alpha1.ScannedQueue) bool {
+	source := queuesource.Parse(q.Source)
 	if t.Type == v1alpha1.TransportRedis {
-		return q.Table == "" && q.Queue == string(t.Name)
+		return source.IsStream() && q.Queue == string(t.Name)
 	}
 	namesQueue := t.Queue != nil && t.Queue.Name != ""
-	inItsTable := strings.HasSuffix("."+q.Table, "."+doctrineTable(t))
+	inItsTable := strings.HasSuffix("."+source.Name, "."+doctrineTable(t))
 	return namesQueue && inItsTable && q.Queue == t.Queue.Name
 }
 

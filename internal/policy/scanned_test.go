@@ -57,9 +57,9 @@ func TestEvaluate_DeadlineIgnoresNumberOfTables(t *testing.T) {
 }
 
 func TestFailedMessagesMayWait_DistinguishesQueuesByTable(t *testing.T) {
-	for table, want := range map[string]bool{"public.messenger_messages": false, "public.failed": true} {
-		scan := &v1alpha1.ScanResult{Queues: []v1alpha1.ScannedQueue{{Table: table, Queue: "default", Messages: 1}}}
-		must.Equal(t, failedMessagesMayWait(declared(t, doctrineOnly), scan), want, table)
+	for source, want := range map[string]bool{"public.messenger_messages": false, "public.failed": true} {
+		scan := &v1alpha1.ScanResult{Queues: []v1alpha1.ScannedQueue{{Source: source, Queue: "default", Messages: 1}}}
+		must.Equal(t, failedMessagesMayWait(declared(t, doctrineOnly), scan), want, source)
 	}
 }
 
@@ -156,8 +156,10 @@ func TestScannedTransports_IncludesQueuesWithOwnURL(t *testing.T) {
 }
 
 func TestFailedMessagesMayWait_CountsOldFailureQueueButNoWorkQueue(t *testing.T) {
-	for kind, table := range map[string]string{"redis": "", "doctrine": "public.messenger_messages"} {
-		scan := &v1alpha1.ScanResult{Queues: []v1alpha1.ScannedQueue{{Table: table, Queue: "another", Messages: 1}}}
+	for kind, source := range map[string]string{
+		"redis": "stream another at redis://old:6379", "doctrine": "public.messenger_messages at old:5432/queues",
+	} {
+		scan := &v1alpha1.ScanResult{Queues: []v1alpha1.ScannedQueue{{Source: source, Queue: "another", Messages: 1}}}
 		offRoute := "type: " + kind + ", inbox: false, queue: {name: another, secretRef: {name: queue}}"
 		must.Equal(t, failedMessagesMayWait(afterMove(t, offRoute), scan), true, kind, "old failure queue")
 		must.Equal(t, failedMessagesMayWait(afterMove(t, offRoute+", failureTransport: dead"), scan), false, kind, "work queue")

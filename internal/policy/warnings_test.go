@@ -16,10 +16,9 @@ import (
 
 // messagesIn returns a complete scan that found one new message in each queue.
 func messagesIn(queues ...string) v1alpha1.ScanResult {
-	const table = "public.messenger_messages"
 	var scan v1alpha1.ScanResult
 	for _, queue := range queues {
-		scan.Queues = append(scan.Queues, v1alpha1.ScannedQueue{Source: table, Table: table, Queue: queue, Messages: 1})
+		scan.Queues = append(scan.Queues, v1alpha1.ScannedQueue{Source: "public.messenger_messages", Queue: queue, Messages: 1})
 	}
 	return scan
 }

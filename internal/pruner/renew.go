@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
+	"github.com/messaginginbox/operator/internal/broker/queuesource"
 	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/postgres"
@@ -19,10 +20,10 @@ import (
 type Renewal struct {
 	// Scan streams the waiting messages and returns the sources that it read, like queuescan.Scan.
 	// It must not use the run's connection.
-	Scan func(ctx context.Context, visit func(queuescan.Message) error) ([]queuescan.Source, error)
+	Scan func(ctx context.Context, visit func(queuescan.Message) error) ([]queuesource.Source, error)
 	// ScanUndeclared is called after Scan, for the queue tables that are not among the sources that Scan
 	// has read, like queuescan.ScanOtherTables. It may be nil.
-	ScanUndeclared func(ctx context.Context, read []string, visit func(queuescan.Message) error) ([]queuescan.Source, error)
+	ScanUndeclared func(ctx context.Context, read []string, visit func(queuescan.Message) error) ([]queuesource.Source, error)
 	// ReadOutboxes is called after the scans, like queuescan.ReadOutboxes. Its result is only reported. It may be nil.
 	ReadOutboxes func(ctx context.Context) (outboxes []queuescan.Outbox, unmeasured []string)
 	// Rule turns scans into marks.
@@ -77,7 +78,7 @@ type renewer struct {
 	start   time.Time // the database's clock before the scan
 	batcher *renewalBatcher
 
-	sources    []queuescan.Source // the tables and streams that were read completely
+	sources    []queuesource.Source // the tables and streams that were read completely
 	queues     queuescan.Summary
 	outboxes   []queuescan.Outbox
 	unmeasured []string // a sentence about each outbox that is not measured
@@ -201,7 +202,7 @@ func (n *renewer) scanUndeclared(ctx, reading context.Context) {
 }
 
 // addResult records the result of Renewal.Scan or Renewal.ScanUndeclared. The first problem of each kind is kept.
-func (n *renewer) addResult(sources []queuescan.Source, err error) {
+func (n *renewer) addResult(sources []queuesource.Source, err error) {
 	n.sources = append(n.sources, sources...)
 	unread, isUnread := errors.AsType[*queuescan.UnreadError](err)
 	if !isUnread {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
+	"github.com/messaginginbox/operator/internal/broker/queuesource"
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/inbox/reserved"
@@ -55,10 +56,10 @@ func (i *inbox) renewalOptionsFor(queueDSN string) Options {
 	o.Renewal = &Renewal{
 		MaxDowntime: day,
 		Rule:        lease.Rule{Required: 3 * day, Threshold: day / 2},
-		Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]queuescan.Source, error) {
+		Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]queuesource.Source, error) {
 			return queuescan.Scan(ctx, []queuescan.Target{target}, visit)
 		},
-		ScanUndeclared: func(ctx context.Context, read []string, visit func(queuescan.Message) error) ([]queuescan.Source, error) {
+		ScanUndeclared: func(ctx context.Context, read []string, visit func(queuescan.Message) error) ([]queuesource.Source, error) {
 			sources, _, err := queuescan.ScanOtherTables(ctx, target, queuescan.Selection{Skip: read}, visit)
 			return sources, err
 		},
@@ -293,7 +294,7 @@ func TestPrune_DoesNotMistakeFailedCatalogQueryForNoTables(t *testing.T) {
 	find := o.Renewal.ScanUndeclared
 	o.Renewal.ScanUndeclared = func(
 		ctx context.Context, read []string, visit func(queuescan.Message) error,
-	) ([]queuescan.Source, error) {
+	) ([]queuesource.Source, error) {
 		expired, cancel := context.WithTimeout(ctx, 0)
 		defer cancel()
 		return find(expired, read, visit)
@@ -315,7 +316,7 @@ func TestPrune_DoesNotRescanPartlyReadTableAsUndeclared(t *testing.T) {
 	t.Parallel()
 	i, o := newApplication(t)
 	scan := o.Renewal.Scan
-	o.Renewal.Scan = func(ctx context.Context, visit func(queuescan.Message) error) ([]queuescan.Source, error) {
+	o.Renewal.Scan = func(ctx context.Context, visit func(queuescan.Message) error) ([]queuesource.Source, error) {
 		must.Get(scan(ctx, visit)).Or(t)
 		return nil, errors.New("the connection was lost")
 	}
@@ -330,7 +331,7 @@ func TestPrune_CountsUnreadableMessagesAndSources(t *testing.T) {
 	i.enqueue("<order/>", day)
 	i.exec("CREATE TABLE parked (LIKE messenger_messages INCLUDING ALL); ALTER TABLE parked ALTER body TYPE int USING 0")
 	scan := o.Renewal.Scan
-	o.Renewal.Scan = func(ctx context.Context, visit func(queuescan.Message) error) ([]queuescan.Source, error) {
+	o.Renewal.Scan = func(ctx context.Context, visit func(queuescan.Message) error) ([]queuesource.Source, error) {
 		sources := must.Get(scan(ctx, visit)).Or(t)
 		return sources, &queuescan.UnreadError{Sources: []string{"stream failed"}, Problem: "the stream does not exist"}
 	}
@@ -478,7 +479,7 @@ func TestPrune_ReleasesScanForMigrationOfBothTables(t *testing.T) {
 	migration, migrated := i.connect(i.url), make(chan error, 1)
 	scan, started := o.Renewal.Scan, false
 	o.MaxDuration = time.Hour
-	o.Renewal.Scan = func(ctx context.Context, visit func(queuescan.Message) error) ([]queuescan.Source, error) {
+	o.Renewal.Scan = func(ctx context.Context, visit func(queuescan.Message) error) ([]queuesource.Source, error) {
 		return scan(ctx, func(m queuescan.Message) error {
 			if !started {
 				started = true

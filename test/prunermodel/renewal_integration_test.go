@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
+	"github.com/messaginginbox/operator/internal/broker/queuesource"
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/inbox/reserved"
@@ -117,7 +118,7 @@ func newRenewalModel(t *testing.T, server *pgtest.Server, d deployment, seed uin
 	}
 	m.renewal = pruner.Renewal{
 		Rule: rule,
-		Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]queuescan.Source, error) {
+		Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]queuesource.Source, error) {
 			return queuescan.Scan(ctx, []queuescan.Target{target}, visit)
 		},
 	}

@@ -1577,10 +1577,6 @@ spec:
                                   description: source is the table or stream that
                                     was scanned.
                                   type: string
-                                table:
-                                  description: table is the source as SCHEMA.NAME,
-                                    without its server. It is unset for a stream.
-                                  type: string
                                 withoutID:
                                   description: withoutID is the number of those messages
                                     that are known to have no id, and so no record.

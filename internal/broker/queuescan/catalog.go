@@ -11,6 +11,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/messaginginbox/operator/internal/broker/queuesource"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
@@ -141,7 +142,7 @@ type Selection struct {
 // gives an *UnreadError, because it may be a mere copy. It also returns Tables.Missing.
 func ScanOtherTables(
 	ctx context.Context, inbox Target, selection Selection, visit func(Message) error,
-) (sources []Source, missing []string, err error) {
+) (sources []queuesource.Source, missing []string, err error) {
 	var found Tables
 	pool, err := inbox.open(ctx)
 	if err == nil {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/messaginginbox/operator/internal/broker/queuesource"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/support/wait"
@@ -44,7 +45,7 @@ func TestScan_ReadsReferenceRows(t *testing.T) {
 		must.Succeed(t, retryTimeouts(func() error {
 			got = nil
 			_, err := scanAll(t.Context(), targets, mode{details: details}, func(m Message) error {
-				m.Source, m.Queue, m.Created, m.Available = Source{}, "", time.Time{}, time.Time{}
+				m.Source, m.Queue, m.Created, m.Available = queuesource.Source{}, "", time.Time{}, time.Time{}
 				got = append(got, fmt.Sprintf("%+v", m))
 				return nil
 			})
@@ -100,7 +101,7 @@ func TestScan_SeesTableThatWasRewrittenWhileItWaited(t *testing.T) {
 func TestTableReader_VisitsEachRowOnceIfTooManyAreInconclusive(t *testing.T) {
 	_, conn := tableOf(t, 3, symfony.RowNamed("php-plain"), symfony.RowNamed("undecodable-php"))
 	tx := must.Get(conn.Begin(t.Context())).Or(t)
-	reader := newTableReader(tx, "messenger_messages", Source{}, false)
+	reader := newTableReader(tx, "messenger_messages", queuesource.Source{}, false)
 	reader.maxListed = 1
 	var rows []string
 	must.Succeed(t, reader.readPrefixesFirst(t.Context(), func(m Message) error { rows = append(rows, m.Row); return nil }))

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/broker/queuesource"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
@@ -35,7 +36,7 @@ func (e *UnreadError) add(source, format string, args ...any) {
 // Message describes one waiting message.
 type Message struct {
 	// Source is the table or stream that holds the message.
-	Source Source
+	Source queuesource.Source
 	// Queue is the queue_name of a Doctrine row, or the transport's name for a stream.
 	Queue string
 	// Row is the id of the table row or stream entry.
@@ -70,7 +71,7 @@ type Message struct {
 }
 
 // scanFunc visits every message of one table or stream, and returns that source.
-type scanFunc func(ctx context.Context, target Target, details bool, visit func(Message) error) (Source, error)
+type scanFunc func(ctx context.Context, target Target, details bool, visit func(Message) error) (queuesource.Source, error)
 
 var scanners = redelivery.Registry[scanFunc]{redelivery.Doctrine: scanTable, redelivery.Redis: scanStream}
 
@@ -89,13 +90,13 @@ func Types() []redelivery.Type { return scanners.Types() }
 // still scanned and the first such error is returned. A table or stream that may lack messages, such
 // as a replica, is read and then counts as failed. If only streams are missing, the error is an
 // *UnreadError.
-func Scan(ctx context.Context, targets []Target, visit func(Message) error) ([]Source, error) {
+func Scan(ctx context.Context, targets []Target, visit func(Message) error) ([]queuesource.Source, error) {
 	return scanAll(ctx, targets, mode{}, visit)
 }
 
 // ScanDetails is like Scan, but sets every field of Message. It costs more, because it reads up to
 // 1 MiB of each message.
-func ScanDetails(ctx context.Context, targets []Target, visit func(Message) error) ([]Source, error) {
+func ScanDetails(ctx context.Context, targets []Target, visit func(Message) error) ([]queuesource.Source, error) {
 	return scanAll(ctx, targets, mode{details: true}, visit)
 }
 
@@ -105,10 +106,10 @@ type mode struct {
 	named                []string // the other tables that queue.table names
 }
 
-func scanAll(ctx context.Context, targets []Target, how mode, visit func(Message) error) ([]Source, error) {
+func scanAll(ctx context.Context, targets []Target, how mode, visit func(Message) error) ([]queuesource.Source, error) {
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
-	var sources []Source
+	var sources []queuesource.Source
 	var firstErr error
 	var unread UnreadError
 	for _, target := range withoutRepeatedTables(targets) {

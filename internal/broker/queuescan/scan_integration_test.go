@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/redis/go-redis/v9"
 
+	"github.com/messaginginbox/operator/internal/broker/queuesource"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -60,7 +61,7 @@ func newStream(t *testing.T) (Target, *redis.Client) {
 type scanResult struct {
 	IDs        []string // sorted
 	Unreadable int
-	Sources    []Source
+	Sources    []queuesource.Source
 }
 
 // retryTimeouts repeats read while it times out, as it can on a busy machine.
@@ -138,7 +139,7 @@ func TestScan_ReadsEveryQueueOfATableOnce(t *testing.T) {
 	pgtest.Execute(t, conn, `UPDATE messenger_messages SET queue_name = 'another name'`)
 	result := mustScan(t, failed, failed)
 	must.EqualList(t, result.IDs, []string{"a"})
-	must.EqualList(t, result.Sources, []Source{{Name: "public.messenger_messages"}})
+	must.EqualList(t, result.Sources, []queuesource.Source{{Name: "public.messenger_messages"}})
 }
 
 func TestScan_ReadsTheStartOfOversizedMessages(t *testing.T) {
@@ -176,7 +177,7 @@ func TestScan_ReportsMissingStreamAndContinues(t *testing.T) {
 	must.Fail(t, err, "stream failed", "If the name is wrong", "messenger:setup-transports")
 	must.Equal(t, errors.As(err, new(*UnreadError)), true, "the rest of the scan is complete")
 	must.EqualList(t, ids, []string{id})
-	must.EqualList(t, sources, []Source{{Name: "public.messenger_messages"}})
+	must.EqualList(t, sources, []queuesource.Source{{Name: "public.messenger_messages"}})
 
 	must.Succeed(t, client.Set(t.Context(), "failed", "no stream", 0).Err())
 	must.Equal(t, errors.As(scanError(t, outbox), new(*UnreadError)), false, "a key of another type is tolerated")
@@ -225,5 +226,5 @@ func TestScan_DistinguishesTablesBySearchPath(t *testing.T) {
 		targets = append(targets, target)
 	}
 	must.EqualList(t, mustScan(t, targets...).Sources,
-		[]Source{{Name: "t1.messenger_messages"}, {Name: "t2.messenger_messages"}})
+		[]queuesource.Source{{Name: "t1.messenger_messages"}, {Name: "t2.messenger_messages"}})
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/messaginginbox/operator/internal/broker/queuesource"
 	"github.com/messaginginbox/operator/internal/egress"
 )
 
@@ -21,19 +22,19 @@ var errNoStream = errors.New("the stream does not exist")
 // scanStream reads a stream and its delayed messages. Symfony writes the next copy of a retried
 // message before it removes the old one, so a message that moves is seen at least once. The end of
 // the stream is read again for delayed messages that became due during the scan.
-func scanStream(ctx context.Context, target Target, details bool, visit func(Message) error) (Source, error) {
+func scanStream(ctx context.Context, target Target, details bool, visit func(Message) error) (queuesource.Source, error) {
 	client, err := newRedis(target)
 	if err != nil {
-		return Source{}, err
+		return queuesource.Source{}, err
 	}
 	defer func() { _ = client.Close() }() // nothing was written
 	replica, err := isReplica(ctx, client)
 	if err != nil {
-		return Source{}, err
+		return queuesource.Source{}, err
 	}
 
 	stream, delayed := target.streamKeys()
-	source := Source{Name: streamPrefix + stream, Server: target.keyspace()}
+	source := queuesource.Stream(stream, target.keyspace())
 	visitEntry := func(row, entry string) error {
 		m := Message{Source: source, Queue: target.Transport, Transport: target.Transport, Row: row, Created: entryTime(row)}
 		readEntry(entry).fill(&m, details)

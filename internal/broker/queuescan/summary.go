@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/messaginginbox/operator/internal/broker/queuesource"
 )
 
 // maxQueues limits the queues that a Summary distinguishes.
@@ -14,8 +16,8 @@ const maxQueues = 1000
 type Queue struct {
 	// Source and Name are Message.Source and Message.Queue. Name is empty if the table or stream has
 	// no messages.
-	Source Source `json:"source"`
-	Name   string `json:"queue,omitempty"`
+	Source queuesource.Source `json:"source"`
+	Name   string             `json:"queue,omitempty"`
 	// Messages is the number of messages.
 	Messages int64 `json:"messages"`
 	// WithoutID is the number of those messages that are known to have no id.
@@ -30,7 +32,7 @@ type Summary struct {
 }
 
 type queueKey struct {
-	source Source
+	source queuesource.Source
 	name   string
 }
 
@@ -61,7 +63,7 @@ func (s *Summary) Add(m Message) {
 }
 
 // Queues returns the queues, oldest message first, followed by the sources that had no message.
-func (s *Summary) Queues(sources []Source) []Queue {
+func (s *Summary) Queues(sources []queuesource.Source) []Queue {
 	queues := slices.SortedFunc(maps.Values(s.queues), func(a, b Queue) int {
 		return cmp.Or(a.Oldest.Compare(b.Oldest), a.Source.Compare(b.Source), cmp.Compare(a.Name, b.Name))
 	})

@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgtype"
 
+	"github.com/messaginginbox/operator/internal/broker/queuesource"
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
@@ -51,16 +52,16 @@ SELECT EXISTS (SELECT FROM pg_catalog.pg_attribute WHERE attrelid = $1::text::re
 
 // scanTable reads all queues of a Doctrine table in a single snapshot, so it cannot miss a message
 // that moves from one queue to another during the scan.
-func scanTable(ctx context.Context, target Target, details bool, visit func(Message) error) (Source, error) {
+func scanTable(ctx context.Context, target Target, details bool, visit func(Message) error) (queuesource.Source, error) {
 	pool, err := target.open(ctx)
 	if err != nil {
-		return Source{}, err
+		return queuesource.Source{}, err
 	}
 	defer pool.Close()
 	// Raise the idle timeout too: the server considers the transaction idle while visit handles the
 	// rows that it has already sent.
 	limits := postgres.Limits{StatementTimeout: Timeout, IdleInTransactionTimeout: Timeout}
-	var source Source
+	var source queuesource.Source
 	var partial error
 	err = limits.Read(ctx, pool, func(tx pgx.Tx) (err error) {
 		var repeatable bool
@@ -107,12 +108,12 @@ func readsAvailableAt(ctx context.Context, tx pgx.Tx, table string, details bool
 }
 
 // tableSource returns the source of a target whose table has this quoted name.
-func tableSource(target Target, quoted string) Source {
+func tableSource(target Target, quoted string) queuesource.Source {
 	name := strings.ReplaceAll(quoted, `"`, "")
 	if target.InInboxDatabase() {
-		return ParseSource(name) // Whatever its name, the source must equal the one parsed from a report.
+		return queuesource.Parse(name) // Whatever its name, the source must equal the one parsed from a report.
 	}
-	return Source{Name: name, Server: target.database.Address()}
+	return queuesource.Source{Name: name, Server: target.database.Address()}
 }
 
 // nameLockHolders replaces a lock timeout with a failure that names the blocking sessions, if it finds them.
@@ -157,11 +158,11 @@ func keepSnapshot(ctx context.Context, tx pgx.Tx, target Target) (bool, error) {
 type tableReader struct {
 	tx        pgx.Tx
 	query     string
-	source    Source
+	source    queuesource.Source
 	maxListed int
 }
 
-func newTableReader(tx pgx.Tx, table string, source Source, withAvailable bool) tableReader {
+func newTableReader(tx pgx.Tx, table string, source queuesource.Source, withAvailable bool) tableReader {
 	available := `'0001-01-01'::timestamp` // the zero time, so that renewal needs no privilege on the column
 	if withAvailable {
 		available = "available_at"

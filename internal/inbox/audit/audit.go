@@ -16,6 +16,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
+	"github.com/messaginginbox/operator/internal/broker/queuesource"
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/errclass"
@@ -158,7 +159,7 @@ type auditor struct {
 	tableMissing bool
 	unprotected  int64 // failed messages, if tableMissing
 
-	sources          []queuescan.Source
+	sources          []queuesource.Source
 	queues, unlisted queuescan.Summary
 	failed           int64 // messages with a failure stamp
 	pending          []queuescan.Message

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
+	"github.com/messaginginbox/operator/internal/broker/queuesource"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
@@ -63,7 +64,7 @@ func (a *auditor) scanQueues(ctx context.Context, config *postgres.Config) error
 }
 
 func (a *auditor) hasRead(table string) bool {
-	return slices.Contains(a.sources, queuescan.ParseSource(table))
+	return slices.Contains(a.sources, queuesource.Parse(table))
 }
 
 // findTables searches the catalog, unless the options list the tables.
@@ -122,10 +123,10 @@ func (a *auditor) scan(ctx context.Context, target queuescan.Target) error {
 		return a.err
 	}
 	target.InboxSchema = a.schema
-	var visited []queuescan.Source // A scan that fails does not return its source.
+	var visited []queuesource.Source // A scan that fails does not return its source.
 	read, err := queuescan.ScanDetails(ctx, []queuescan.Target{target}, func(m queuescan.Message) error {
 		if visited == nil {
-			visited = []queuescan.Source{m.Source}
+			visited = []queuesource.Source{m.Source}
 		}
 		a.err = a.visit(ctx, m)
 		return a.err

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
+	"github.com/messaginginbox/operator/internal/broker/queuesource"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
@@ -80,12 +81,12 @@ func (a *auditor) recentScans(leases lease.Set) scans {
 	return s
 }
 
-func (s scans) includes(source queuescan.Source) bool {
+func (s scans) includes(source queuesource.Source) bool {
 	return slices.Contains(s.sources, source.String())
 }
 
 // since returns the time from which runs have scanned a source without a break, or zero.
-func (s scans) since(source queuescan.Source) time.Time {
+func (s scans) since(source queuesource.Source) time.Time {
 	if !s.includes(source) {
 		return time.Time{}
 	}
@@ -93,7 +94,7 @@ func (s scans) since(source queuescan.Source) time.Time {
 }
 
 // lastRenewal returns the recent scan that keeps the record of a message in a source, or zero.
-func (a *auditor) lastRenewal(s scans, source queuescan.Source, handled time.Time) time.Time {
+func (a *auditor) lastRenewal(s scans, source queuesource.Source, handled time.Time) time.Time {
 	isExpired := a.report.Time.Sub(handled) >= a.options.Retention
 	if isExpired || !s.includes(source) {
 		return time.Time{}

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
+	"github.com/messaginginbox/operator/internal/broker/queuesource"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
@@ -60,7 +61,7 @@ func prunerOptions(config runconfig.Config, env runconfig.Connections, missingTa
 		options.Renewal = &pruner.Renewal{
 			Rule: prune.Renewal.Rule, MaxAge: prune.Renewal.MaxAge,
 			MaxDowntime: prune.Renewal.MaxDowntime, FailureQueues: prune.FailureQueues,
-			Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]queuescan.Source, error) {
+			Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]queuesource.Source, error) {
 				targets, unresolved := ScanTargets(config, env, pruneLimits())
 				sources, err := queuescan.Scan(ctx, targets, visit)
 				return sources, cmp.Or(unresolved, err)
@@ -68,7 +69,7 @@ func prunerOptions(config runconfig.Config, env runconfig.Connections, missingTa
 			ReadOutboxes: func(ctx context.Context) ([]queuescan.Outbox, []string) {
 				return queuescan.ReadOutboxes(ctx, outboxTargets(config, env))
 			},
-			ScanUndeclared: func(ctx context.Context, read []string, visit func(queuescan.Message) error) ([]queuescan.Source, error) {
+			ScanUndeclared: func(ctx context.Context, read []string, visit func(queuescan.Message) error) ([]queuesource.Source, error) {
 				inbox, err := env.Target(runconfig.InboxQueue, config.Table.Schema)
 				if err != nil {
 					return nil, fmt.Errorf("find the queue tables: %s", postgres.Classify(err).Message)

@@ -135,9 +135,6 @@ func ScanResult(report *pruner.ScanReport) *v1alpha1.ScanResult {
 	}
 	for _, q := range report.Queues {
 		queue := v1alpha1.ScannedQueue{Source: q.Source.String(), Queue: q.Name, Messages: q.Messages, WithoutID: q.WithoutID}
-		if !q.Source.IsStream() {
-			queue.Table = q.Source.Name
-		}
 		if !q.Oldest.IsZero() {
 			queue.OldestMessage = &metav1.Time{Time: q.Oldest.Truncate(time.Second)}
 		}

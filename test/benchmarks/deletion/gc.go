@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
+	"github.com/messaginginbox/operator/internal/broker/queuesource"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/test/support/connect"
@@ -177,7 +178,7 @@ func (b *benchmark) passDay(ctx context.Context, conn *pgx.Conn, s setup) error 
 	options := pruneOptions(1, time.Minute)
 	options.Renewal = &pruner.Renewal{
 		Rule: lease.Rule{Required: 56 * time.Hour, Threshold: 12 * time.Hour},
-		Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]queuescan.Source, error) {
+		Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]queuesource.Source, error) {
 			return queuescan.Scan(ctx, []queuescan.Target{queue}, visit)
 		},
 	}

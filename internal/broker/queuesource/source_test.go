@@ -1,4 +1,4 @@
-package queuescan
+package queuesource
 
 import (
 	"encoding/json"

@@ -1,4 +1,6 @@
-package queuescan
+// Package queuesource identifies the tables and streams that hold waiting messages. It does no I/O, so
+// the policy can import it.
+package queuesource
 
 import "strings"
 
@@ -18,9 +20,12 @@ type Source struct {
 	Server string
 }
 
-// ParseSource is the inverse of Source.String. A name that contains " at " is taken for a source on
+// Stream returns the source of the Redis stream with this key.
+func Stream(key, server string) Source { return Source{Name: streamPrefix + key, Server: server} }
+
+// Parse is the inverse of Source.String. A name that contains " at " is taken for a source on
 // another server, which only keeps records longer.
-func ParseSource(text string) Source {
+func Parse(text string) Source {
 	name, server, _ := strings.Cut(text, serverSeparator)
 	return Source{Name: name, Server: server}
 }
@@ -47,6 +52,6 @@ func (s Source) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
 // UnmarshalText parses the text form.
 func (s *Source) UnmarshalText(text []byte) error {
-	*s = ParseSource(string(text))
+	*s = Parse(string(text))
 	return nil
 }
