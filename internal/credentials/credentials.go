@@ -62,8 +62,8 @@ type Resolver struct {
 	Read func(name string) (map[string][]byte, error)
 	// Describe returns how error messages refer to a Secret. If nil, they say "Secret NAME".
 	Describe func(name string) string
-	// DatabaseVariables and QueueVariables are named in errors about certificates.
-	DatabaseVariables, QueueVariables tlscert.Variables
+	// DatabaseVariables and QueueVariables, if set, replace the spec's fields in errors about certificates.
+	DatabaseVariables, QueueVariables tlscert.Names
 	// Dialer resolves host names in the resource's namespace, and applies the egress policy.
 	Dialer egress.Dialer
 	// Now is the time at which client certificates must be valid.
@@ -90,7 +90,7 @@ func (r Resolver) Database(role *v1alpha1.SecretKeyReference) (*postgres.Config,
 		return nil, err
 	}
 	options := postgres.Options{
-		Dialer: r.Dialer, MinSSLMode: r.Spec.SSLMode, CA: access.CA, Client: access.Client, Variables: r.DatabaseVariables,
+		Dialer: r.Dialer, MinSSLMode: r.Spec.SSLMode, CA: access.CA, Client: access.Client, TLSNames: r.DatabaseVariables,
 	}
 	if urlOf(values, role.Key) == "" {
 		options.PasswordPlace = `the key "password" of Secret ` + role.Name
@@ -205,7 +205,7 @@ func (r Resolver) connectQueue(queue Queue) (queuescan.Target, error) {
 			return target, r.wrap(secret.name, urlErr)
 		}
 		target.Access, err = r.access(spec.CASecretRef, spec.ClientCertificateSecretRef, target.VerifiesRedisServer())
-		target.Variables = r.QueueVariables
+		target.TLSNames = r.queueTLSNames()
 		target.SentinelUsername = values[KeySentinelUsername]
 		target.SentinelPassword = values[KeySentinelPassword]
 		return target, err
@@ -244,10 +244,12 @@ func (r Resolver) otherDatabase(url string, spec v1alpha1.QueueSpec) (*postgres.
 	if err != nil {
 		return nil, err
 	}
-	options := postgres.Options{Dialer: r.Dialer, CA: access.CA, Client: access.Client, Variables: r.QueueVariables}
+	options := postgres.Options{Dialer: r.Dialer, CA: access.CA, Client: access.Client, TLSNames: r.queueTLSNames()}
 	config, err := postgres.NewConfig(settings, options)
 	return config, r.wrap(spec.SecretRef.Name, err)
 }
+
+func (r Resolver) queueTLSNames() tlscert.Names { return cmp.Or(r.QueueVariables, tlscert.QueueFields) }
 
 // access loads a CA bundle and a client certificate. Both are optional.
 func (r Resolver) access(

@@ -96,6 +96,20 @@ func TestDatabase_ConnectsWithSamples(t *testing.T) {
 	}
 }
 
+// A queue in another database has its own TLS fields, so the inbox's would not fix the error.
+func TestTarget_NamesTLSFieldOfItsConnection(t *testing.T) {
+	t.Parallel()
+	untrusted := map[string]string{"url": pgtest.Run(t, pgtest.Options{TLS: true}).URL("postgres")}
+	data := secrets{"db": untrusted, "queue": untrusted, "ca": {"ca.crt": string(certificates.New(t).PEM)}}
+	r := data.resolver(v1alpha1.DatabaseSpec{CASecretRef: &reference{Name: "ca"}})
+
+	queue := Queue{Name: "failed", Type: redelivery.Doctrine}
+	must.Contain(t, scanProblem(t, r, queue), "reference its CA in caSecretRef")
+
+	queue.Spec = v1alpha1.QueueSpec{SecretRef: &reference{Name: "queue"}, CASecretRef: &reference{Name: "ca"}}
+	must.Contain(t, scanProblem(t, r, queue), "reference its CA in queue.caSecretRef")
+}
+
 func TestDatabase_Authentication(t *testing.T) {
 	clients := certificates.New(t)
 	server := pgtest.Run(t, pgtest.Options{

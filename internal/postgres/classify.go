@@ -166,14 +166,14 @@ func classify(err error, a attempt, unrecognized string) errclass.Failure {
 		return waitingOnUser(errclass.ReasonReadOnly, "no host in the URL satisfies target_session_attrs: "+
 			"check the hosts, or wait for the failover to end")
 	}
-	if failure, found := classifyTLS(err, a.Variables); found {
+	if failure, found := classifyTLS(err, a.TLSNames); found {
 		return failure
 	}
 	return classifyNetwork(err, a, unrecognized)
 }
 
-func classifyTLS(err error, variables tlscert.Variables) (errclass.Failure, bool) {
-	message, found := tlscert.DescribeError(err, variables, "")
+func classifyTLS(err error, names tlscert.Names) (errclass.Failure, bool) {
+	message, found := tlscert.DescribeError(err, names)
 	if errors.As(err, new(x509.HostnameError)) {
 		message += ". If its CA signs only this server, as on Cloud SQL, provide that CA and set sslmode=verify-ca " +
 			"in the URL. In spec.database, use caSecretRef with sslMode: require"

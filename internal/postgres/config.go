@@ -32,8 +32,8 @@ type Options struct {
 	CA *tlscert.CABundle
 	// Client replaces sslcert and sslkey, and implies at least sslmode=require.
 	Client *tlscert.ClientCertificate
-	// Variables are named in errors about certificates.
-	Variables tlscert.Variables
+	// TLSNames appear in errors about certificates.
+	TLSNames tlscert.Names
 	// PasswordPlace completes "put it in ..." in the error for a missing password. The default is "the URL".
 	PasswordPlace string
 }

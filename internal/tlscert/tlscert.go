@@ -110,17 +110,19 @@ func describeExpiry(certificate *x509.Certificate) string {
 // with the right name but a different key.
 var certificateAlert = regexp.MustCompile(`remote error: tls: ([a-z ]*certificate[a-z ]*|error decrypting message)`)
 
-// Variables names the environment variables from which a connection takes its CA bundle and its client
-// certificate. It is the zero value if they come from Secrets.
-type Variables struct{ CA, Client string }
+// Names says where the user sets the CA bundle and the client certificate of a connection: in fields of
+// the spec, or in environment variables. The zero value stands for the fields of spec.database.
+type Names struct{ CA, Client string }
 
-// DescribeError describes an error about the server's or the client's certificate, if err is
-// one. The message names the variables, or else the spec's fields with fieldPrefix. Unlike the errors
-// of crypto/x509, it contains neither the current time nor names that the server chose.
-func DescribeError(err error, variables Variables, fieldPrefix string) (message string, found bool) {
+// QueueFields are the Names of a queue that has its own connection in the spec.
+var QueueFields = Names{CA: "queue.caSecretRef", Client: "queue.clientCertificateSecretRef"}
+
+// DescribeError describes an error about the server's or the client's certificate, if err is one. Unlike
+// the errors of crypto/x509, the message contains neither the current time nor text that the server chose.
+func DescribeError(err error, names Names) (message string, found bool) {
 	var rejected x509.CertificateInvalidError
-	ca := cmp.Or(variables.CA, fieldPrefix+"caSecretRef")
-	client := cmp.Or(variables.Client, fieldPrefix+"clientCertificateSecretRef")
+	ca := cmp.Or(names.CA, "caSecretRef")
+	client := cmp.Or(names.Client, "clientCertificateSecretRef")
 	switch alert := certificateAlert.FindStringSubmatch(err.Error()); {
 	case errors.As(err, new(x509.UnknownAuthorityError)):
 		message = "the server's certificate is signed by an untrusted CA: " +

@@ -66,7 +66,7 @@ func explainNetwork(target Target, err error) error {
 		err = node.cause
 		where += node.suffix
 	}
-	if problem := describeTLSError(err, target.Variables); problem != "" {
+	if problem := describeTLSError(err, target.TLSNames); problem != "" {
 		return explainf("%s: %s", where, problem)
 	}
 	switch {
@@ -109,8 +109,8 @@ func timedOut(err error) bool {
 }
 
 // describeTLSError returns a message for a TLS error, or "" for any other error.
-func describeTLSError(err error, variables tlscert.Variables) string {
-	problem, found := tlscert.DescribeError(err, variables, "queue.")
+func describeTLSError(err error, names tlscert.Names) string {
+	problem, found := tlscert.DescribeError(err, names)
 	var plain tls.RecordHeaderError
 	switch text := err.Error(); {
 	case found:

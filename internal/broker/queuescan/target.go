@@ -54,10 +54,10 @@ type Target struct {
 
 // Access holds the parts of a Redis connection that do not come from its URL. Only Dialer is required.
 type Access struct {
-	Dialer    egress.Dialer
-	CA        *tlscert.CABundle
-	Client    *tlscert.ClientCertificate
-	Variables tlscert.Variables
+	Dialer   egress.Dialer
+	CA       *tlscert.CABundle
+	Client   *tlscert.ClientCertificate
+	TLSNames tlscert.Names
 	// SentinelUsername and SentinelPassword are sent only to sentinels. If SentinelPassword is empty,
 	// both are ignored, and sentinels get the DSN's auth option.
 	SentinelUsername, SentinelPassword string

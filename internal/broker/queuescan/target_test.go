@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/tlscert"
 	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/must"
 )
@@ -76,6 +77,7 @@ func dsnForms(schemes ...string) []string {
 func dialableRedisTarget(name, url string, place Place) (Target, error) {
 	target, err := NewRedisTarget(name, url, place)
 	target.Dialer.Policy = connect.Policy()
+	target.TLSNames = tlscert.QueueFields
 	return target, err
 }
 

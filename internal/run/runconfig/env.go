@@ -143,8 +143,8 @@ func (c EnvConnections) resolver() credentials.Resolver {
 	}
 }
 
-func tlsVariables(prefix string) tlscert.Variables {
-	return tlscert.Variables{CA: prefix + CASuffix, Client: prefix + CertificateSuffix + " and " + prefix + KeySuffix}
+func tlsVariables(prefix string) tlscert.Names {
+	return tlscert.Names{CA: prefix + CASuffix, Client: prefix + CertificateSuffix + " and " + prefix + KeySuffix}
 }
 
 func describeVariable(variable string) string {
