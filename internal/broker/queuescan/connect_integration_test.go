@@ -200,6 +200,21 @@ func TestScan_ExplainsDoctrineFailures(t *testing.T) {
 	}
 }
 
+func TestScan_AdvisesQueueTableOnlyIfDeclared(t *testing.T) {
+	url := pgtest.Shared(t).NewDatabase(t)
+	pgtest.ExecuteAt(t, url, `CREATE TABLE other (id bigint)`)
+	for _, table := range []string{"nothing", "other"} {
+		for _, undeclared := range []bool{false, true} {
+			target := doctrineTarget(t, url)
+			target.Place.Table = table
+			target.Undeclared = undeclared
+			_, err := Scan(t.Context(), []Target{target}, func(Message) error { return nil })
+			must.Contain(t, fmt.Sprint(err), table)
+			must.Equal(t, strings.Contains(err.Error(), "queue.table"), !undeclared, err)
+		}
+	}
+}
+
 func TestScan_NamesLockHolder(t *testing.T) {
 	target, conn := newTable(t)
 	pgtest.Execute(t, conn, "BEGIN; LOCK TABLE messenger_messages IN ACCESS EXCLUSIVE MODE")

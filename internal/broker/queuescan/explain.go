@@ -133,8 +133,11 @@ func explainDoctrine(target Target, err error) error {
 	if errors.As(err, &response) && !postgres.HidesRows(err) {
 		switch response.Code {
 		case "42703": // undefined_column
-			return explainf("%s lacks %s of a Symfony Doctrine transport table: add it, or correct queue.table",
-				table, missingColumn(response.Message))
+			fact := table + " lacks " + missingColumn(response.Message) + " of a Symfony Doctrine transport table"
+			if target.Undeclared {
+				return explainf("%s", fact)
+			}
+			return explainf("%s: add it, or correct queue.table", fact)
 		case "42501": // insufficient_privilege
 			if len(name) == 2 && strings.Contains(response.Message, "for schema") {
 				return explainf("the role may not read the messages: GRANT USAGE ON SCHEMA %s and GRANT SELECT ON %s to it",
@@ -149,14 +152,14 @@ func explainDoctrine(target Target, err error) error {
 	_, inLogin := errors.AsType[*postgres.ConnectError](err)
 	isWrongTable := failure.Reason == errclass.ReasonSchemaMismatch || failure.Reason == errclass.ReasonAmbiguousTable
 	switch {
-	case errors.Is(err, postgres.ErrNotFound) && target.WithoutManifest:
+	case errors.Is(err, postgres.ErrNotFound) && target.Undeclared:
 		return explainf("%s has no table %s", target.Server(), table)
 	case errors.Is(err, postgres.ErrNotFound):
 		return explainf("%s has no table %s: run the application's migrations or messenger:setup-transports, or check queue.table",
 			target.Server(), table)
 	case errors.Is(err, context.DeadlineExceeded) && !inLogin:
 		return explainf("%s did not answer in time: check its load", target.Server())
-	case isWrongTable && !target.WithoutManifest:
+	case isWrongTable && !target.Undeclared:
 		return explainf("%s (see queue.table)", failure.Message)
 	}
 	return explainf("%s", failure.Message)

@@ -38,8 +38,8 @@ type Target struct {
 	Place Place
 	// InboxSchema is the schema of the inbox table, if known. See resolveAndLock.
 	InboxSchema string
-	// WithoutManifest omits the advice to check queue.table from errors.
-	WithoutManifest bool
+	// Undeclared means that no manifest names the table, so errors do not advise checking queue.table.
+	Undeclared bool
 	// Limits apply to the connections of a Doctrine transport.
 	Limits postgres.Limits
 	// Access is ignored for Doctrine transports, whose postgres.Config has the same settings.

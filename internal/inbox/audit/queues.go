@@ -37,7 +37,7 @@ func (a *auditor) scanQueues(ctx context.Context, config *postgres.Config) error
 			continue
 		}
 		target := queuescan.NewDoctrineTarget(table, "doctrine://default", found.Place(table), config)
-		target.WithoutManifest = true
+		target.Undeclared = true
 		failedBefore := a.failed
 		err := a.scan(ctx, target)
 		checksManifest := a.options.Targets != nil && a.options.List == nil
