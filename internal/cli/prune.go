@@ -143,7 +143,7 @@ func withScanOutcome(report pruner.Report) pruner.Report {
 	if err != nil && report.Result == pruner.ResultDone {
 		report.Result = pruner.ResultFailed
 		report.Reason = reason
-		report.Message = fmt.Sprintf("The run failed: %s. %s", strings.TrimSuffix(err.Error(), "."), report.Message)
+		report.Message = fmt.Sprintf("The run failed: %s %s", display.EndSentence(err.Error()), report.Message)
 	}
 	return report
 }

@@ -34,6 +34,15 @@ func OneLine(text string) string {
 	}, text)
 }
 
+// EndSentence adds a full stop to a text that has none. It adds nothing after a semicolon, because a
+// full stop would break an SQL statement that the reader copies.
+func EndSentence(text string) string {
+	if strings.HasSuffix(text, ".") || strings.HasSuffix(text, ";") {
+		return text
+	}
+	return text + "."
+}
+
 // Count returns n and a regular noun: "1 record", "2 records".
 func Count[N int | int64](n N, noun string) string {
 	if n == 1 {

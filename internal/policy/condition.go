@@ -71,7 +71,7 @@ func firstOf(problems []string) string {
 	if len(problems) == 0 {
 		return ""
 	}
-	first := strings.TrimSuffix(problems[0], ".") + "."
+	first := display.EndSentence(problems[0])
 	if len(problems) == 1 {
 		return first
 	}

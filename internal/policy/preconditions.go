@@ -2,11 +2,11 @@ package policy
 
 import (
 	"fmt"
-	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/errclass"
 )
 
@@ -49,8 +49,8 @@ func transactionShared(spec *v1alpha1.MessagingInboxSpec, facts []HandlerFacts) 
 	result := isTrue(conditionType, v1alpha1.ReasonSucceeded, "Every handler connection reaches the inbox table.")
 	for i, fact := range facts {
 		status, reason, message := fact.outcome()
-		c := condition(conditionType, status, reason, "spec.database.handlerSecretRefs[%d] (Secret %s): %s.",
-			i, fact.Secret.Name, strings.TrimSuffix(message, "."))
+		c := condition(conditionType, status, reason, "spec.database.handlerSecretRefs[%d] (Secret %s): %s",
+			i, fact.Secret.Name, display.EndSentence(message))
 		if status == metav1.ConditionFalse {
 			return c
 		}

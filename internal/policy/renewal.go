@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
@@ -207,7 +207,7 @@ func renewalCondition(
 	scan = cmp.Or(scan, &v1alpha1.ScanResult{})
 	var problem string
 	if scanFailed(scan) {
-		problem = "The last scan of the queues failed, so some records may not be renewed: " + strings.TrimSuffix(scan.Problem, ".") + "."
+		problem = "The last scan of the queues failed, so some records may not be renewed: " + display.EndSentence(scan.Problem)
 	}
 	const resume = "Set spec.suspend to false to resume."
 	switch {

@@ -190,6 +190,18 @@ func TestRenewalStatus_KeepsDeadlineUntilFirstScan(t *testing.T) {
 	must.Equal(t, w.change(ordinary+"retention: {applicationPeriod: 1h}").Status.Renewal.Deadline, nil, "no scan could be in time")
 }
 
+func TestRecordsRenewed_AddsNoFullStopToSQL(t *testing.T) {
+	const prefix = "The last scan of the queues failed, so some records may not be renewed: "
+	for problem, want := range map[string]string{
+		"no answer":                        "no answer.",
+		"no answer.":                       "no answer.",
+		"run ALTER ROLE pruner BYPASSRLS;": "run ALTER ROLE pruner BYPASSRLS;",
+	} {
+		renewed := renewalCondition(declared(t, ordinary), nil, &v1alpha1.ScanResult{Problem: problem}, start)
+		must.Equal(t, renewed.Message, prefix+want)
+	}
+}
+
 func TestRecordsRenewed_ReportsLateAndFailedScans(t *testing.T) {
 	unreadable := v1alpha1.ScanResult{Problem: "row 1", Unreadable: 1}
 	w := newWorld(t, ordinary).scan(unreadable)

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/errclass"
 )
 
@@ -190,12 +191,7 @@ func (r *Report) note(format string, args ...any) {
 	if r.Message != "" {
 		r.Message += " "
 	}
-	sentence := []rune(strings.TrimSuffix(fmt.Sprintf(format, args...), "."))
-	if len(sentence) > 0 {
-		sentence[0] = unicode.ToUpper(sentence[0])
-	}
+	sentence := []rune(display.EndSentence(fmt.Sprintf(format, args...)))
+	sentence[0] = unicode.ToUpper(sentence[0])
 	r.Message += string(sentence)
-	if !strings.HasSuffix(r.Message, ";") { // A period after an SQL statement would break it when it is copied.
-		r.Message += "."
-	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
@@ -127,7 +128,8 @@ func (r *run) runLocked(ctx context.Context) error {
 	if cleanupErr == nil {
 		return err
 	}
-	r.report.Message = "The cleanup failed, so the next drill removes any remaining records: " + describe(cleanupErr) + "."
+	r.report.Message = "The cleanup failed, so the next drill removes any remaining records: " +
+		display.EndSentence(describe(cleanupErr))
 	return cmp.Or(err, cleanupErr)
 }
 

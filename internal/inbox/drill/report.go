@@ -102,11 +102,11 @@ func (r *Report) conclude(err error) {
 	case len(failed) > 0:
 		r.Result = ResultBroken
 		r.Reason = failed[0].Reason
-		_, _ = fmt.Fprintf(&message, "%d of %d checks failed; %s on the %s connection: expected %s; %s.",
+		_, _ = fmt.Fprintf(&message, "%d of %d checks failed; %s on the %s connection: expected %s; %s",
 			len(failed), len(r.Checks), failed[0].Name, failed[0].Connection, failed[0].Expected,
-			strings.TrimRight(failed[0].Happened, ".;"))
+			display.EndSentence(failed[0].Happened))
 		if err != nil {
-			_, _ = fmt.Fprintf(&message, " The drill ended early: %s.", describe(err))
+			_, _ = fmt.Fprintf(&message, " The drill ended early: %s", display.EndSentence(describe(err)))
 		}
 	case err != nil:
 		r.Result = ResultNotTried
@@ -114,7 +114,7 @@ func (r *Report) conclude(err error) {
 		if r.Reason == errclass.ReasonUnexpectedError {
 			r.Result = ResultFailed
 		}
-		_, _ = fmt.Fprintf(&message, "The drill could not finish: %s.", describe(err))
+		_, _ = fmt.Fprintf(&message, "The drill could not finish: %s", display.EndSentence(describe(err)))
 	default:
 		r.Result = ResultProven
 		r.Reason = ReasonProven
@@ -153,7 +153,7 @@ func reasonOf(err error) string {
 func describe(err error) string {
 	var known *abortError
 	if errors.As(err, &known) {
-		return strings.TrimRight(known.message, ".;")
+		return known.message
 	}
-	return strings.TrimRight(postgres.Classify(err).Message, ".;")
+	return postgres.Classify(err).Message
 }
