@@ -148,6 +148,8 @@ func TestLease_RowIsContinuedWithoutManualStep(t *testing.T) {
 	t.Parallel()
 	for _, h := range []history{
 		{setup: setup{first: byCron}, actions: []action{move}},
+		{setup: setup{first: byOperator}, actions: []action{move}},
+		{setup: setup{first: byCron}, actions: []action{rename}},
 		{setup: setup{first: byOperator}, actions: []action{rename}},
 		{setup: setup{first: byCron}, actions: []action{unboundedTrial}},
 	} {
