@@ -35,7 +35,7 @@ type Dialer struct {
 	Namespace string
 }
 
-// AllowsLocalFiles reports whether there is a policy, and it has LocalFiles.
+// AllowsLocalFiles reports whether a URL may name sockets and files. Without a policy, it may not.
 func (d Dialer) AllowsLocalFiles() bool { return d.Policy != nil && d.Policy.LocalFiles }
 
 // Scope returns d.Namespace if any of the comma-separated host[:port] entries is a short name such as

@@ -95,7 +95,7 @@ func (v *validator) admit(object *unstructured.Unstructured) field.ErrorList {
 	}
 	violated, _ := v.rules.Validate(context.Background(), nil, v.structural, content, nil, celconfig.RuntimeCELCostBudget)
 	for i, violation := range violated {
-		// The rule for a duration's format follows the field's own rules, such as a range.
+		// A duration can violate several rules. Rewrite only the error about its format, which comes last.
 		isLastOfField := i == len(violated)-1 || violated[i+1].Field != violation.Field
 		if isLastOfField && isDuration(v.schemaAt(strings.Split(violation.Field, "."))) {
 			offerUnit(violation)

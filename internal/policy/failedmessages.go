@@ -110,7 +110,8 @@ func untilDrained(inbox *v1alpha1.MessagingInbox, id string) string {
 // restore those records, so this is no warning.
 const oldMessagesNote = "Symfony may have deleted the records of old waiting messages before renewal began. " + checkBeforeRetry
 
-// recordsProtected extends RecordsProtected with oldMessagesNote, and is Unknown if no loss could be seen.
+// recordsProtected extends RecordsProtected with oldMessagesNote. It is Unknown before the first
+// connection and in inbox check, because neither state can show a loss.
 func recordsProtected(in *inputs, warnings []v1alpha1.Warning, schema *v1alpha1.SchemaStatus, scan *v1alpha1.ScanResult) metav1.Condition {
 	protected := RecordsProtected(warnings)
 	neverConnected := schema == nil // It stays during an outage.

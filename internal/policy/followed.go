@@ -31,9 +31,9 @@ func FollowedTransports(inbox *v1alpha1.MessagingInbox) []v1alpha1.TransportStat
 // minNeededLead covers clockSlack and the time until the next sample.
 const minNeededLead = 15 * time.Minute
 
-// NeededAge returns the age at which a younger record replaces a transport's needed record. It is a tenth below
-// the required retention, so that the record is still needed at the next sample, even after a short outage. It
-// is zero, which selects no record, if the window is unbounded.
+// NeededAge returns the age at which a younger record replaces a transport's needed record. It is below the
+// required retention by a tenth, and by at least minNeededLead. The record is then still needed at the next
+// sample, even after a short outage. The age is zero, which selects no record, if the window is unbounded.
 func NeededAge(spec *v1alpha1.MessagingInboxSpec) time.Duration {
 	ages := agesOf(spec, Requirement(spec))
 	if ages.Required == nil {

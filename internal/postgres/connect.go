@@ -141,7 +141,7 @@ type Querier interface {
 }
 
 // ConnectError is a failure to connect. Its text is the redacted message from Classify, and it wraps
-// the driver's error.
+// the driver's error or, during a backoff, the remembered cause of the outage.
 type ConnectError struct {
 	config *Config
 	cause  error

@@ -78,7 +78,7 @@ func (g *Gate) backoffError(c *Config) error {
 	if remaining == 0 {
 		return nil
 	}
-	// Reuse the cause, but name this caller's target: the outage may be another tenant's.
+	// The outage may be another tenant's. Classify keeps its cause, and adds this caller's target.
 	return &ConnectError{config: c, cause: cause}
 }
 

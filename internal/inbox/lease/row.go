@@ -10,9 +10,8 @@ import (
 )
 
 const (
-
 	// idFormat is a row's message id. The suffix is random, so that a restored row collides with no later one.
-	// Users' tables store it: raise the version if the form or the meaning of a field changes. Every version
+	// Rows outlive upgrades, so raise the version if the form or the meaning of a field changes. Every version
 	// must retain " keep=%s ", which the other versions read.
 	idFormat   = "v1 queues=%s keep=%s spacings=%s since=%s marks=%s %s %s ended=%s snapshots=%t #%s"
 	timeFormat = "20060102T150405Z"

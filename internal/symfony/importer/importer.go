@@ -82,7 +82,8 @@ type Problem struct {
 	cause   problemCause
 }
 
-// problemCause is equal for the problems that one step fixes. It is zero if that step concerns the dump.
+// problemCause identifies duplicate problems. An invalid value sets key and reason, and an unknown value sets
+// missingVariables. All unknown values that lack no variable therefore count as one problem.
 type problemCause struct{ key, reason, missingVariables string }
 
 // Problems is the error for unknown and invalid values.
