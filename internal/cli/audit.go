@@ -41,9 +41,9 @@ Symfony will delete, or may have deleted.
 
 It reads the inbox table and the Doctrine queues in the same database. It needs
 only SELECT on these tables, and the connection URL in ` + databaseURLVariable + `. With
--f, it takes the table and the retention from a manifest, and also reads its
-failure queues and outboxes in Redis or other databases, with the variables of
-"inbox prune". Without -f, it assumes that records last for Symfony's default of
+-f, it takes the table and the retention from a manifest, and also reads the
+queues that "inbox prune" scans in Redis or other databases, with the same
+variables. Without -f, it assumes that records last for Symfony's default of
 7 days.
 
 ` + fallbackHelp + `

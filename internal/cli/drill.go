@@ -41,8 +41,8 @@ func newDrillCommand() *cobra.Command {
 
 The drill writes a few records under the reserved transport name
 ` + reserved.Drill + `, using the database's clock, and deletes them immediately.
-Because of that name, it passes even if a trigger discards the records of one
-real transport. It also deletes records left by an interrupted drill. Without
+Because of that name, it cannot detect a trigger that discards the records of
+one transport. It also deletes records left by an interrupted drill. Without
 -f, it uses Symfony's default table, messenger_inbox.
 
 Set ` + databaseURLVariable + ` to the connection URL and, if needed, INBOX_DATABASE_CA
