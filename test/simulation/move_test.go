@@ -56,6 +56,12 @@ func (e *episode) stayThroughMove() {
 	if e.unreadable {        // Off a route, scans tolerate the copy as in a work queue.
 		e.visibleSince = arrived + or(e.transports[0].MaxDowntime, maxDowntime)
 	}
+	// Scans that had seen the copy now ignore it for a while, which hides it from a mark as a trip does. The
+	// contract lists that case under "The message is in transit during every scan".
+	if e.seen && e.now < e.visibleSince {
+		e.startTrip()
+		e.seen = false
+	}
 	e.stayUnbounded()
 	e.visibleSince = arrived
 	e.countUnseenStay()
