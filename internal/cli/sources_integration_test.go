@@ -66,6 +66,7 @@ func TestPrune_RenewsFromNamedTable(t *testing.T) {
 func TestPrune_DeletesNothingWithUnreadableNamedTable(t *testing.T) {
 	t.Parallel()
 	const noUsage = "REVOKE USAGE ON SCHEMA archive FROM {role}"
+	const lacksHeaders = "lacks the column headers of a Symfony Doctrine transport table: add it, or correct queue.table"
 	for name, test := range map[string]struct {
 		table, problem string
 		statements     []string
@@ -73,7 +74,7 @@ func TestPrune_DeletesNothingWithUnreadableNamedTable(t *testing.T) {
 		"no SELECT":               {"archive.parked", "GRANT SELECT", []string{"REVOKE ALL ON archive.parked FROM {role}"}},
 		"no USAGE":                {"archive.parked", "GRANT USAGE", []string{noUsage}},
 		"no USAGE in search_path": {"parked", "GRANT USAGE", []string{archiveInSearchPath, noUsage}},
-		"no headers":              {"archive.parked", "lacks the column headers", []string{"ALTER TABLE archive.parked DROP headers"}},
+		"no headers":              {"archive.parked", lacksHeaders, []string{"ALTER TABLE archive.parked DROP headers"}},
 		"ambiguous name":          {"parked", "also have a table", []string{"CREATE TABLE parked (LIKE archive.parked)"}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -37,12 +37,12 @@ func (a *auditor) scanQueues(ctx context.Context, config *postgres.Config) error
 			continue
 		}
 		target := queuescan.NewDoctrineTarget(table, "doctrine://default", found.Place(table), config)
-		target.Undeclared = true
+		_, named := found.Named[table]
+		target.Undeclared = !named
 		failedBefore := a.failed
 		err := a.scan(ctx, target)
 		checksManifest := a.options.Targets != nil && a.options.List == nil
 		hasFailedMessages := a.failed > failedBefore
-		_, named := found.Named[table]
 		foundByRuns := named || strings.HasPrefix(table, a.schema+".") // Runs scan all tables of the inbox's schema.
 		if checksManifest && hasFailedMessages && !foundByRuns {
 			a.problem("%s has failed messages, but the manifest does not renew their records: "+
