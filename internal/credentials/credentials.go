@@ -62,7 +62,8 @@ type Resolver struct {
 	Read func(name string) (map[string][]byte, error)
 	// Describe returns how error messages refer to a Secret. If nil, they say "Secret NAME".
 	Describe func(name string) string
-	// DatabaseVariables and QueueVariables, if set, replace the spec's fields in errors about certificates.
+	// DatabaseVariables and QueueVariables are the environment variables that hold the CLI's certificates.
+	// TLS errors name them. If they are zero, the errors name the spec's fields.
 	DatabaseVariables, QueueVariables tlscert.Names
 	// Dialer resolves host names in the resource's namespace, and applies the egress policy.
 	Dialer egress.Dialer

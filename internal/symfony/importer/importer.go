@@ -83,7 +83,7 @@ type Problem struct {
 }
 
 // problemCause identifies duplicate problems. An invalid value sets key and reason, and an unknown value sets
-// missingVariables. All unknown values that lack no variable therefore count as one problem.
+// missingVariables. Values that are unknown for any other reason share the zero cause.
 type problemCause struct{ key, reason, missingVariables string }
 
 // Problems is the error for unknown and invalid values.

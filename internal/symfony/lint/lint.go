@@ -131,7 +131,7 @@ func (r Report) Text(paintError, paintWarning, paintFix func(label string) strin
 		label := fmt.Sprintf("%s[%s]:", finding.Severity, finding.ID)
 		fmt.Fprintf(&out, "%s %s\n", paint[finding.Severity](label), finding.Summary)
 		for _, location := range finding.Locations {
-			fmt.Fprintf(&out, "  %s: %s\n", display.OneLine(location.String()), location.Message) // apply cleaned Message.
+			fmt.Fprintf(&out, "  %s: %s\n", display.OneLine(location.String()), location.Message) // Message is already one line.
 		}
 		fmt.Fprintf(&out, "  %s %s\n\n", paintFix("fix:"), finding.Fix)
 	}
