@@ -56,13 +56,14 @@ func coverage(in *inputs, table *v1alpha1.TableStatus, transports []v1alpha1.Tra
 	return seen
 }
 
-// coverageComplete reports declared transports that the inbox does not protect, and transports that
-// have recent records but are not declared with an inbox. It is True only after a record of each
-// transport was found.
+// coverageComplete reports gaps in the inbox's protection, and transports that have recent records but are
+// not declared with an inbox. A work transport without an inbox is the user's choice, and no gap. The
+// condition is True only after a record of each transport with an inbox was found.
 func coverageComplete(spec *v1alpha1.MessagingInboxSpec, seen coverageEvidence) metav1.Condition {
 	const conditionType = v1alpha1.ConditionCoverageComplete
 	uncovered := neverPruned(spec, seen.Uncovered)
 	unprotected := unprotectedTransports(spec)
+	optedOut, _ := transportsWithoutInbox(spec)
 	var unrecorded string
 	if seen.LastRecords != nil {
 		unrecorded = neverRecorded(spec, seen.LastRecords)
@@ -81,28 +82,51 @@ func coverageComplete(spec *v1alpha1.MessagingInboxSpec, seen coverageEvidence) 
 		return isUnknown(conditionType, v1alpha1.ReasonNoRecords, "%s", gaps)
 	case seen.LastRecords == nil:
 		return isUnknown(conditionType, v1alpha1.ReasonNotInspected, "The table was not checked for records.")
+	case len(optedOut) > 0:
+		return isTrue(conditionType, v1alpha1.ReasonSucceeded,
+			"The inbox records every declared transport that can redeliver messages, except those with no inbox: %s.",
+			joinNames(optedOut))
 	default:
 		return isTrue(conditionType, v1alpha1.ReasonSucceeded,
 			"The inbox records every declared transport that can redeliver messages.")
 	}
 }
 
-// unprotectedTransports describes the transports whose messages can be handled twice, or returns "".
-func unprotectedTransports(spec *v1alpha1.MessagingInboxSpec) string {
+// transportsWithoutInbox returns the transports that can redeliver messages but have no inbox. It omits outboxes,
+// excluded tables, and failure transports, including those of UnusedFailureTransports.
+//
+// optedOut are work transports, because the spec says what happens to their failed messages. unexplained are
+// the others. Each of them may be a former failure queue with an unusual name, such as dead.
+func transportsWithoutInbox(spec *v1alpha1.MessagingInboxSpec) (optedOut, unexplained []string) {
 	auxiliary := auxiliaryTransports(spec)
 	unused := UnusedFailureTransports(spec)
-	var without, batch, chained, copies []string
+	for i := range spec.Transports {
+		t := &spec.Transports[i]
+		name := string(t.Name)
+		hasOtherRole := auxiliary[t.Name] || slices.Contains(unused, name) || OnlyExcludesTable(spec, t)
+		if hasOtherRole || !redeliversWithoutInbox(t) {
+			continue
+		}
+		if t.FailureTransport != "" || spec.DiscardsFailedMessages {
+			optedOut = append(optedOut, name)
+		} else {
+			unexplained = append(unexplained, name)
+		}
+	}
+	return optedOut, unexplained
+}
+
+// unprotectedTransports describes the gaps that the spec itself shows, or returns "".
+func unprotectedTransports(spec *v1alpha1.MessagingInboxSpec) string {
+	_, unexplained := transportsWithoutInbox(spec)
+	unused := UnusedFailureTransports(spec)
+	var batch, chained, copies []string
 	for i, window := range routes(spec) {
 		transport := &spec.Transports[i]
-		// An unused failure transport gets its own advice below.
-		exempt := auxiliary[transport.Name] || slices.Contains(unused, window.Transport) || OnlyExcludesTable(spec, transport)
-		switch {
-		case transport.BatchHandlers && transport.HasInbox():
+		if transport.BatchHandlers && transport.HasInbox() {
 			batch = append(batch, window.Transport)
-		case redeliversWithoutInbox(transport) && !exempt:
-			without = append(without, window.Transport)
 		}
-		isReported := slices.Contains(without, window.Transport) || slices.Contains(unused, window.Transport)
+		isReported := slices.Contains(unexplained, window.Transport) || slices.Contains(unused, window.Transport)
 		if isReported && mayBeCopy(transport) {
 			copies = append(copies, window.Transport)
 		}
@@ -126,17 +150,16 @@ func unprotectedTransports(spec *v1alpha1.MessagingInboxSpec) string {
 		exception = "If " + joinNames(copies) + " is only a copy of a queue table, it needs no change."
 	}
 	return joinSentences(exception, advice,
-		describe(without, "inbox is false. If that is intended, nothing needs to be done."),
+		describe(unexplained, "inbox is false. If that is intended, nothing needs to be done."),
 		describe(batch, "Symfony does not record batch handlers. "+
-			"The transaction can also lose their work, so route them to a transport without an inbox."),
+			"On some versions, the transaction also loses their work, so keep them on a transport without an inbox."),
 		describe(slices.Compact(chained), "Symfony finds no record from a second failure transport. Use only one."))
 }
 
-// mayBeCopy reports whether a transport without an inbox is declared like a parked copy of a queue table. A
-// work queue with a table of its own looks the same.
+// mayBeCopy reports whether a transport with neither an inbox nor a failure transport is declared like a parked
+// copy of a queue table. A work queue with a table of its own looks the same.
 func mayBeCopy(t *v1alpha1.Transport) bool {
-	hasRoute := t.FailureTransport != "" || t.Outbox != ""
-	return namesTable(t) && !hasOwnURL(t) && !hasRoute
+	return namesTable(t) && !hasOwnURL(t) && t.Outbox == ""
 }
 
 // failureName matches the usual names of a failure transport, such as failed and failed_high.

@@ -3,9 +3,11 @@ package policy
 import (
 	"strings"
 	"testing"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -19,7 +21,7 @@ func TestCoverage_NamesUnprotectedTransports(t *testing.T) {
 		"batch handlers": {
 			"[{name: a, type: amqp, batchHandlers: true}]", metav1.ConditionFalse,
 			"from a can be handled twice, because Symfony does not record batch handlers. " +
-				"The transaction can also lose their work, so route them to a transport without an inbox.",
+				"On some versions, the transaction also loses their work, so keep them on a transport without an inbox.",
 		},
 		"batch handlers without an inbox": {
 			"[{name: a, type: amqp, inbox: false, batchHandlers: true}]", metav1.ConditionFalse,
@@ -54,12 +56,43 @@ func TestCoverage_NamesUnprotectedTransports(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			condition := coverageOf(declared(t, "transports: [{name: orders, type: amqp}, "+test.transports[1:]), nil)
+			spec := declared(t, "transports: [{name: orders, type: amqp}, "+test.transports[1:])
+			spec.DiscardsFailedMessages = false
+			condition := coverageOf(spec, nil)
 			if condition.Status != test.status || !strings.Contains(condition.Message, test.says) {
 				t.Errorf("CoverageComplete = %s: %s", condition.Status, condition.Message)
 			}
 		})
 	}
+}
+
+func TestCoverage_AcceptsWorkTransportWithoutInbox(t *testing.T) {
+	const others = "transports: [{name: orders, type: amqp, failureTransport: failed}, {name: failed, type: doctrine, inbox: false}, "
+	for fields, discardsFailedMessages := range map[string]bool{
+		"name: async, failureTransport: failed":                      false,
+		"name: async, failureTransport: failed, batchHandlers: true": false,
+		"name: async": true,
+	} {
+		spec := declared(t, others+"{type: amqp, inbox: false, "+fields+"}]")
+		spec.DiscardsFailedMessages = discardsFailedMessages
+
+		seen := coverageEvidence{LastRecords: map[string]time.Time{}}
+		mustBe(t, coverageComplete(spec, seen), metav1.ConditionUnknown, v1alpha1.ReasonNoRecords, "No record of orders was")
+
+		seen.LastRecords["orders"] = noon
+		mustBe(t, coverageComplete(spec, seen), metav1.ConditionTrue, v1alpha1.ReasonSucceeded, "with no inbox: async.")
+
+		seen.Uncovered = []v1alpha1.UncoveredTransport{{Name: "async"}}
+		mustBe(t, coverageComplete(spec, seen), metav1.ConditionFalse, v1alpha1.ReasonUncoveredRecords)
+	}
+}
+
+func TestCoverage_WarnsOfFormerFailureQueueBesideWorkTransport(t *testing.T) {
+	spec := declared(t, `transports: [{name: orders, type: amqp, failureTransport: failed},
+    {name: async, type: amqp, inbox: false, failureTransport: failed},
+    {name: failed, type: doctrine, inbox: false}, {name: dead, type: doctrine, inbox: false}]`)
+	spec.DiscardsFailedMessages = false
+	mustBe(t, coverageOf(spec, nil), metav1.ConditionFalse, v1alpha1.ReasonUnprotectedTransports, "Messages from dead can")
 }
 
 func TestCoverage_AdvisesToUseUnusedFailureTransport(t *testing.T) {
@@ -78,10 +111,12 @@ func TestCoverage_AllowsForParkedCopy(t *testing.T) {
 		"name: parked, queue: {table: parked}":                         true,
 		"name: failed_old, queue: {table: parked}":                     true,
 		"name: mails, queue: {name: mails}":                            false,
-		"name: mails, queue: {table: mails}, failureTransport: failed": false,
+		"name: mails, queue: {table: mails}, outbox: failed":           false,
 		"name: mails, queue: {table: mails, secretRef: {name: mails}}": false,
 	} {
-		condition := coverageOf(declared(t, others+"{type: doctrine, inbox: false, "+fields+"}]"), nil)
+		spec := declared(t, others+"{type: doctrine, inbox: false, "+fields+"}]")
+		spec.DiscardsFailedMessages = false
+		condition := coverageOf(spec, nil)
 		must.Equal(t, condition.Status, metav1.ConditionFalse, fields)
 		must.Equal(t, strings.Contains(condition.Message, "only a copy of a queue table"), want, condition.Message)
 	}

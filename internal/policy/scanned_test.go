@@ -39,6 +39,7 @@ func TestEvaluate_DoesNotScanExcludedTable(t *testing.T) {
 	w := newWorld(t, "transports: [{name: orders, type: amqp}, "+
 		"{name: backup, type: doctrine, inbox: false, scan: false, queue: {table: backup}}]").findTables("public.backup")
 	must.Equal(t, w.answers(), "delete ready")
+	w.Spec.DiscardsFailedMessages = false // Otherwise the copy would pass for a work transport.
 	must.Equal(t, unprotectedTransports(&w.Spec), "", "a backup copy is no gap in the coverage")
 }
 

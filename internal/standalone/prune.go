@@ -53,7 +53,7 @@ func PlanPruning(ctx context.Context, inbox *v1alpha1.MessagingInbox, env runcon
 	if ready := meta.FindStatusCondition(decision.Status.Conditions, v1alpha1.ConditionReady); ready.Status != metav1.ConditionTrue {
 		plan.notReady = ready
 	}
-	// Gaps that the manifest declares, such as inbox: false, are omitted: cron would mail them every hour.
+	// Gaps that the manifest declares, such as batch handlers, are omitted: cron would mail them every hour.
 	if policy.HasUndeclaredRecords(decision.MessagingInbox) {
 		coverage := meta.FindStatusCondition(decision.Status.Conditions, v1alpha1.ConditionCoverageComplete)
 		plan.Warnings = append(plan.Warnings, coverage.Message)
