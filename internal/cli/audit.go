@@ -338,7 +338,7 @@ func auditFindings(s stream, r audit.Report, retentionNote string) []string {
 	}
 	if r.OlderThanRecords > 0 {
 		lines = append(lines, s.Bad(fmt.Sprintf("Waiting messages older than the oldest record: at least %d", r.OlderThanRecords)),
-			"  They failed before the inbox was enabled, or their records may have been deleted.",
+			"  Their transport has no inbox, they failed before it had one, or their records may have been deleted.",
 			"  Check them with inbox audit --list before you retry them.")
 	}
 	for _, problem := range r.Problems {

@@ -95,7 +95,7 @@ func TestAuditList_TrustsScansOnlySinceTheirStart(t *testing.T) {
 			app.enqueue(13, "orders")
 			app.enqueue(11, "orders")
 			app.enqueue(11, "quiet")
-			app.run("audit").must(t, exitFailure, "older than the oldest record: at least 1\n")
+			app.run("audit").must(t, exitFailure, "older than the oldest record: at least 1\n", "transport has no inbox")
 			app.enqueue(11, "batch")
 			mustHaveVerdicts(t, app.list("-f", app.file), audit.Unknown, audit.NoRecord, audit.NoRecord, audit.Unknown)
 			mustHaveVerdicts(t, app.list(), audit.Unknown, audit.NoRecord, audit.NoRecord, audit.NoRecord)
