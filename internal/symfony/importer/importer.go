@@ -305,7 +305,7 @@ func (r *Result) noteAssumptions() {
 	}
 	if !r.config.Doctrine.Declared && len(r.config.Doctrine.Unread) == 0 {
 		r.note(`No Doctrine settings were read, so connection %q is assumed to hold the inbox. `+
-			`To verify that, also pass doctrine.yaml or the output of "bin/console debug:config doctrine".`, r.inbox.Connection)
+			`To verify that, add --console, or also pass doctrine.yaml or the output of "bin/console debug:config doctrine".`, r.inbox.Connection)
 	}
 	r.noteBundles()
 }

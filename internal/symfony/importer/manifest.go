@@ -64,7 +64,7 @@ func codeComment(code messenger.Code) string {
 	var lines []string
 	if len(code.BatchHandlers) > 0 {
 		lines = append(lines, describeUses(code.BatchHandlers, messenger.BatchHandlerInterface),
-			`Route the messages of each batch handler to a transport without an inbox, and set "batchHandlers: true" there.`)
+			`Keep the messages of each batch handler on a transport without an inbox, and set "batchHandlers: true" there.`)
 	}
 	if len(code.AfterCurrentBus) > 0 {
 		lines = append(lines, describeUses(code.AfterCurrentBus, messenger.AfterCurrentBusStamp))

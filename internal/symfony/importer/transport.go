@@ -48,7 +48,7 @@ func (r *Result) dumpHint() string {
 	if r.config.Complete {
 		return ""
 	}
-	return fmt.Sprintf(" If a bundle provides it, pass the output of %q.", r.config.DumpCommand())
+	return fmt.Sprintf(" If a bundle provides it, add --console or pass the output of %q.", r.config.DumpCommand())
 }
 
 func (r *Result) importReference(s *section, path string, target messenger.Value) {

@@ -12,8 +12,8 @@ import (
 var batchHandler = &Rule{
 	ID:       "batch-handler",
 	Severity: Warning,
-	Summary:  "A transaction can lose the work of a batch handler, and the inbox does not record its messages.",
-	Fix: "Route its messages to a transport without an inbox, which inbox_transaction does not list. " +
+	Summary:  "The inbox does not deduplicate batches, and on some Symfony versions a transaction loses their work.",
+	Fix: "Keep the handler's messages on a transport without an inbox, which inbox_transaction does not list. " +
 		"Then set batchHandlers: true on that transport in the manifest, and pass it with -f.",
 	check: func(s *subject, report reporter) {
 		if !s.declares(func(t v1alpha1.Transport) bool { return t.BatchHandlers }) {
@@ -31,8 +31,11 @@ var batchHandler = &Rule{
 	},
 }
 
-// checkBatchTransport reports a transport whose batch handlers can run in a transaction. Every bus
-// counts, because the configuration does not show which bus the messages use.
+// checkBatchTransport reports a transport with batch handlers that has an inbox, or that inbox_transaction
+// lists. Every bus counts, because the configuration does not show which bus the messages use.
+//
+// Symfony's own transaction middleware is accepted. Symfony 6.4.50 retries a whole batch if its last message
+// fails, so without that middleware's rollback, the work of the other messages would be stored twice.
 func (s *subject) checkBatchTransport(t *messenger.Transport, report reporter) {
 	if t.HasInbox {
 		report(t.At, "%q has batch handlers and an inbox", t.Name)
@@ -42,9 +45,6 @@ func (s *subject) checkBatchTransport(t *messenger.Transport, report reporter) {
 		for _, m := range bus.Transactions(t) {
 			if m.Name == messenger.InboxTransaction {
 				report(bus.At, "%q has batch handlers, but inbox_transaction lists it", t.Name)
-			} else {
-				report(bus.At, "%q has batch handlers, but %s wraps every transport: "+
-					"flush in each handler, and replace it with inbox_transaction", t.Name, m.Name)
 			}
 		}
 	}

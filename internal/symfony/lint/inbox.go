@@ -11,8 +11,9 @@ var inboxAbsent = &Rule{
 	ID:       "inbox-absent",
 	Severity: Warning,
 	Summary:  "No transport has an inbox, so a redelivery repeats the work.",
-	Fix:      `Set "inbox: {retention: 31536000}" (a year; Symfony 8.2 or newer) on each transport whose work must not be repeated.`,
-	Causes:   []*Rule{fileNotRead},
+	Fix: "Check the handlers of one transport, as docs/getting-started/prepare.md in the repository describes. " +
+		`Then set "inbox: {retention: 31536000}" on it (a year; Symfony 8.2 or newer).`,
+	Causes: []*Rule{fileNotRead},
 	check: func(s *subject, report reporter) {
 		if len(s.covered) == 0 && slices.ContainsFunc(s.Transports, func(t *messenger.Transport) bool { return t.Type.HasBroker() }) {
 			report(s.Get("transports").At, "no transport has an inbox")
@@ -53,7 +54,7 @@ var transactionNotFound = &Rule{
 	ID:       "transaction-not-found",
 	Severity: Warning,
 	Summary:  "The default bus opens no transaction in the files that were read. Without one, the inbox fails every message.",
-	Fix:      addTransaction + " If an unread file adds it, pass a dump.",
+	Fix:      addTransaction + " If an unread file adds it, add --console or pass a dump.",
 	Causes:   []*Rule{transactionMissing},
 	check: func(s *subject, report reporter) {
 		if len(s.Unread) > 0 {
@@ -96,7 +97,7 @@ var inboxMiddlewareMisplaced = &Rule{
 	ID:       "inbox-middleware-misplaced",
 	Severity: Error,
 	Summary:  "A middleware list omits the inbox or has the wrong order, so work is repeated or not stored.",
-	Fix: "Put the transaction after doctrine_ping_connection and doctrine_close_connection. " +
+	Fix: "Put the transaction after any middleware that pings or closes the connection. " +
 		"Without the default middleware, use this order: flow_context, the transaction, send_message, inbox, handle_message.",
 	check: func(s *subject, report reporter) {
 		for _, bus := range s.Buses {
@@ -121,6 +122,12 @@ var inboxMiddlewareMisplaced = &Rule{
 	},
 }
 
+// connectionMiddleware can close the connection. A ping does so if it fails.
+var connectionMiddleware = []string{
+	"doctrine_ping_connection", "doctrine_close_connection",
+	"doctrine_dbal_ping_connection", "doctrine_dbal_close_connection",
+}
+
 // checkConnectionStaysOpen reports middleware that can close the connection inside inbox_transaction,
 // which discards the transaction.
 func checkConnectionStaysOpen(bus messenger.Bus, report reporter) {
@@ -129,7 +136,7 @@ func checkConnectionStaysOpen(bus messenger.Bus, report reporter) {
 		return
 	}
 	for _, inner := range bus.Middleware[transaction:] {
-		if inner.Name == "doctrine_ping_connection" || inner.Name == "doctrine_close_connection" {
+		if slices.Contains(connectionMiddleware, inner.Name) {
 			report(bus.At, "bus %q runs inbox_transaction before %s", bus.Name, inner.Name)
 		}
 	}
@@ -185,8 +192,8 @@ var connectionUnknown = &Rule{
 	ID:       "connection-unknown",
 	Severity: Note,
 	Summary:  "The connection of the handlers' transaction is unknown, so it was not compared with the inbox's.",
-	Fix: `Also pass the output of "bin/console debug:config doctrine", ` +
-		"and the YAML file that defines the service inbox_transaction, if you use it.",
+	Fix: `Add --console, or pass the output of "bin/console debug:config doctrine". ` +
+		"Also pass the YAML file that defines the service inbox_transaction, if you use it.",
 	check: func(s *subject, report reporter) {
 		bus := s.Buses[0]
 		for _, t := range s.covered {

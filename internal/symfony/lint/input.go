@@ -20,7 +20,7 @@ var fileNotRead = &Rule{
 	ID:       "file-not-read",
 	Severity: Note,
 	Summary:  "Some files were not read, so the rules about missing settings were skipped.",
-	Fix:      "Pass a dump. If the files do not configure Messenger, ignore this rule to run the others.",
+	Fix:      "Add --console, or pass a dump. If the files do not configure Messenger, ignore this rule to run the others.",
 	check: func(s *subject, report reporter) {
 		if warning := s.UnreadWarning(); warning != "" {
 			report(s.At, "%s", warning)

@@ -98,6 +98,8 @@ func TestRun_ReportsEachMistakeOnce(t *testing.T) {
 			onlyMiddleware("doctrine_transaction, inbox, handle_message"),
 			middleware("doctrine_transaction, handle_message"),
 			middleware("{inbox_transaction: [orders]}, doctrine_ping_connection"),
+			middleware("{inbox_transaction: [orders]}, doctrine_dbal_ping_connection"),
+			middleware("{inbox_transaction: [orders]}, {doctrine_dbal_close_connection: [default]}"),
 			middleware("doctrine_ping_connection, {inbox_transaction: [orders]}, doctrine_close_connection"),
 			onlyMiddleware("flow_context, inbox, {inbox_transaction: [orders]}, handle_message"),
 		},
@@ -303,14 +305,15 @@ func TestRun_ComparesConnectionOfInboxTransaction(t *testing.T) {
 	}
 }
 
-func TestRun_AcceptsBatchHandlersOnlyOutsideTransaction(t *testing.T) {
+func TestRun_AcceptsBatchHandlersOnlyOutsideInboxTransaction(t *testing.T) {
 	for _, test := range []struct{ declaredOn, buses, want string }{
 		{"bulk", middleware("inbox_transaction: [orders]"), "errors: 0, warnings: 0, notes: 0"},
-		{"bulk", "messenger: {buses: {events: {middleware: [inbox_transaction: [orders]]}}}", "wraps every transport"},
+		{"bulk", "messenger: {buses: {events: {middleware: [inbox_transaction: [orders, bulk]]}}}", "inbox_transaction lists it"},
 		{"", middleware("inbox_transaction: [orders]"), "src/Indexer.php: uses BatchHandlerInterface"},
 		{"orders", middleware("inbox_transaction: [orders]"), `"orders" has batch handlers and an inbox`},
 		{"bulk", middleware("inbox_transaction: [orders, bulk]"), `"bulk" has batch handlers, but inbox_transaction lists it`},
-		{"bulk", middleware("doctrine_transaction"), "doctrine_transaction wraps every transport"},
+		{"bulk", middleware("doctrine_transaction"), "errors: 0, warnings: 0, notes: 0"},
+		{"bulk", middleware("doctrine_dbal_transaction"), "errors: 0, warnings: 0, notes: 0"},
 	} {
 		config := load(t, transports("bulk: 'amqp://h'"), test.buses)
 		config.Code.BatchHandlers = []messenger.Position{{File: "src/Indexer.php"}}

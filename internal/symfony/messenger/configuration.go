@@ -37,7 +37,7 @@ func (c *Configuration) DumpCommand() string {
 
 // DumpAdvice returns a sentence that asks for a dump.
 func (c *Configuration) DumpAdvice() string {
-	return fmt.Sprintf(`Pass the output of %q ("framework messenger" before Symfony 8.2).`, c.DumpCommand())
+	return fmt.Sprintf(`Add --console, or pass the output of %q ("framework messenger" before Symfony 8.2).`, c.DumpCommand())
 }
 
 // Advice returns a sentence that says how to provide an unknown value.
@@ -79,7 +79,7 @@ func (c *Configuration) UnreadDoctrineWarning() string {
 		return ""
 	}
 	return display.OneLine(fmt.Sprintf(`The inbox's database may be set in %s, which was not read. `+
-		`Pass the output of "bin/console debug:config doctrine --env=%s" as another file.`,
+		`Add --console, or pass the output of "bin/console debug:config doctrine --env=%s" as another file.`,
 		strings.Join(c.Doctrine.Unread, ", "), c.Environment))
 }
 

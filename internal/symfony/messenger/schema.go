@@ -161,5 +161,5 @@ func (c *Configuration) unsupported(value Value, problem string) error {
 	case c.Complete:
 		return errorAt(value.At, "%s %s", value.Key, problem)
 	}
-	return errorAt(value.At, "%s %s. If Symfony accepts it, pass the output of %q.", value.Key, problem, c.DumpCommand())
+	return errorAt(value.At, "%s %s. If Symfony accepts it, add --console or pass the output of %q.", value.Key, problem, c.DumpCommand())
 }
