@@ -31,6 +31,7 @@ nav:
   - Run from cron: docs/guides/cron.md
   - FAQ: docs/getting-started/faq.md
 - Guides:
+  - Split a transport: docs/guides/split.md
   - Import an application: docs/guides/import.md
   - Lint: docs/guides/lint.md
   - Audit waiting messages: docs/guides/audit.md

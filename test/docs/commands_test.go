@@ -40,6 +40,7 @@ var coveredBy = map[string]string{
 	"kubectl get inbox orders -n shop -o jsonpath": "TestAcknowledge_MatchesPluginGuide",
 	"kubectl annotate --overwrite":                 "TestAcknowledge_MatchesPluginGuide",
 
+	"bin/console messenger:consume":            "TestSplitGuide_ProtectsOnlyMovedMessages",
 	"bin/console messenger:failed:retry":       "TestMoveGuide_RetryFromOldQueueIsSkipped",
 	"pg_restore --data-only":                   "TestPrune_ResumesAfterRestore",
 	"kubectl create configmap inbox":           "TestCronJob_RunsAsDocumented",

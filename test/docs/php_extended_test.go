@@ -20,7 +20,7 @@ import (
 )
 
 // The scenarios consist of these commands, and those of testdata/workers/driver.php. A worker stops
-// when its queues are empty. Only the transport async has an inbox.
+// when its queues are empty. Only the transport async has an inbox, except after the split.
 const (
 	consume     = "messenger:consume async plain --sleep=0"
 	retryFailed = "messenger:failed:retry --force"
@@ -45,7 +45,6 @@ func TestInboxTransaction_InRealKernel(t *testing.T) {
 const (
 	documentedMiddleware = "{inbox_transaction: [async]}"
 	middlewareLine       = "middleware: [" + documentedMiddleware + "]"
-	inboxLine            = "inbox: {retention: 31536000}"
 )
 
 // Each scenario ends as it did before the setup. With doctrine_transaction, it would not.
@@ -72,11 +71,6 @@ func testChangesNothingElse(t *testing.T, app phpApplication) {
 			[]string{"app call sendFromPostFlush"},
 			outcome{work: []string{"changed"}, waiting: 1},
 			outcome{work: []string{"changed"}, failure: "recurses"},
-		},
-		"last of a batch fails": {
-			[]string{"app send-batch plain", consume},
-			outcome{work: slices.Repeat([]string{"item"}, 9), failure: "tenth item", waiting: 1},
-			outcome{failure: "tenth item", waiting: 1},
 		},
 		"follow-up through a broker": {
 			[]string{"app send followUpThroughBroker plain", consume},
@@ -114,9 +108,7 @@ func testWrapsListedTransport(t *testing.T, app phpApplication) {
 		[]string{"app send saveStatusAndThrow async", consume, "messenger:consume failed --limit=1"},
 		outcome{failure: "warehouse is closed", waiting: 1})
 
-	// These are the risks and remedies in the page's table.
-	app.check(t, "last of a batch fails", []string{"app send-batch async", consume},
-		outcome{failure: "tenth item", waiting: 1})
+	// These are examples and remedies from the page's tables.
 	app.check(t, "duplicate key in transactional", []string{"app send catchDuplicateKeyOfTransactional async", consume},
 		outcome{work: []string{"shipped"}, records: 1})
 	app.check(t, "follow-up through a broker", []string{"app send followUpThroughBroker async", consume},
@@ -152,6 +144,63 @@ func testDependsOnConfiguration(t *testing.T, app phpApplication) {
 		[]string{sendOrder, consume}, outcome{failure: "ended the inbox transaction", waiting: 1})
 	withMiddleware("{inbox_transaction: [plain]}").check(t, "inbox transport is not listed",
 		[]string{sendOrder, consume}, outcome{failure: "database transaction", waiting: 1})
+}
+
+// The test reads the envelope, because the worker's use of NoAutoAckStamp differs between patch releases.
+func TestInboxTransaction_RethrowsIncomingEnvelopeWithBatchStamps(t *testing.T) {
+	t.Parallel()
+	url := phpApplication{postgres: pgtest.Run(t, pgtest.Options{})}.newDatabase(t)
+	for scenario, want := range map[string]string{
+		"batch":  "BatchItem: AckStamp NoAutoAckStamp ReceivedStamp",
+		"nested": "BatchItem: AckStamp ReceivedStamp",
+		"stale":  "BatchItem: AckStamp ReceivedStamp",
+	} {
+		php := exec.CommandContext(t.Context(), "php", "testdata/workers/rethrow.php", scenario)
+		php.Env = append(os.Environ(), "DATABASE_URL="+url)
+		output, err := php.CombinedOutput()
+		must.Equal(t, string(output), want, scenario)
+		must.Succeed(t, err)
+	}
+}
+
+// After the split, a duplicate order is skipped, and the messages that stay on async are handled as before.
+func TestSplitGuide_ProtectsOnlyMovedMessages(t *testing.T) {
+	t.Parallel()
+	const placeOrder = "app call placeOrder"
+	work := search(t, "bin/console (messenger:consume .*)", splitGuide)[0].text + " --sleep=0"
+	servers := phpApplication{postgres: pgtest.Run(t, pgtest.Options{}), redis: brokers.RunRedis(t)}
+	split := func(transports string) phpApplication {
+		app := servers
+		app.dir = splitApplication(t)
+		mergeConfig(t, app.dir, "framework: {messenger: {transports: {"+transports+"}}}")
+		return app
+	}
+	rabbitMQ := brokers.Run(t, brokers.StartRabbitMQ)
+	// With confirmations, a message is in its queue before the worker starts.
+	dsn := "dsn: '" + rabbitMQ.URL() + "%2f/messages?confirm_timeout=60'"
+	onRabbitMQ := func(options string) phpApplication {
+		return split("async: {" + dsn + "}, orders: {" + dsn + ", " + options + "}")
+	}
+
+	for name, app := range map[string]phpApplication{
+		"Doctrine": split(""),
+		"RabbitMQ": onRabbitMQ(search(t, "`(options: .*?)`", splitGuide)[0].text),
+	} {
+		app.check(t, name+", duplicate order", []string{work, placeOrder, placeOrder, work},
+			outcome{work: []string{"ordered"}, records: 1})
+		app.check(t, name+", batch", []string{"app send-batch async", work},
+			outcome{work: slices.Repeat([]string{"item"}, 10)})
+		app.check(t, name+", second handler fails", []string{"app send shipWithSecondHandler async", work},
+			outcome{work: []string{"shipped"}, failure: "second handler", waiting: 1})
+	}
+
+	// These are mistakes that the guide's check reveals. A first run of the worker declares the queues.
+	twice := outcome{work: []string{"ordered", "ordered"}, records: 1}
+	onRabbitMQ("options: {queues: {orders: ~}}").check(t, "shared exchange", []string{work, placeOrder, work}, twice)
+
+	app := split("")
+	mergeConfig(t, app.dir, `framework: {messenger: {routing: {App\AsyncMessage: async}}}`)
+	app.check(t, "route of an interface", []string{placeOrder, work}, twice)
 }
 
 // A copy of an order waits in the old stream for longer than the period. Its retry must be skipped.

@@ -7,14 +7,20 @@ import (
 	"strings"
 	"testing"
 
+	"sigs.k8s.io/yaml"
+
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
 const (
 	prepareGuide    = "docs/getting-started/prepare.md"
+	splitGuide      = "docs/guides/split.md"
 	installGuide    = "docs/getting-started/install.md"
 	monitoringGuide = "docs/guides/monitoring.md"
 )
+
+// inboxLine enables the inbox in the guides.
+const inboxLine = "inbox: {retention: 31536000}"
 
 // preparedApplication returns the directory of a Symfony application that has the middleware,
 // messenger.yaml and inbox.yaml of "Prepare your application".
@@ -59,6 +65,39 @@ func editConfig(t *testing.T, dir, before, after string) {
 	config := string(must.Get(os.ReadFile(file)).Or(t))
 	must.Contain(t, config, before)
 	must.Succeed(t, os.WriteFile(file, []byte(strings.Replace(config, before, after, 1)), 0o600))
+}
+
+// splitApplication is preparedApplication with the messenger.yaml of "Split a transport".
+func splitApplication(t *testing.T) string {
+	t.Helper()
+	dir := preparedApplication(t)
+	editConfig(t, dir, inboxLine, "")
+	mergeConfig(t, dir, search(t, "(?s)```yaml\n(.*?)```", splitGuide)[0].text)
+	return dir
+}
+
+// mergeConfig merges YAML into the messenger.yaml of the application in dir.
+func mergeConfig(t *testing.T, dir, text string) {
+	t.Helper()
+	file := filepath.Join(dir, "config", "packages", "messenger.yaml")
+	var config, changes object
+	must.Succeed(t, yaml.Unmarshal(must.Get(os.ReadFile(file)).Or(t), &config))
+	must.Succeed(t, yaml.Unmarshal([]byte(text), &changes))
+	mergeInto(config, changes)
+	must.Succeed(t, os.WriteFile(file, must.Get(yaml.Marshal(config)).Or(t), 0o600))
+}
+
+// mergeInto merges nested mappings, and replaces other values. Unlike a JSON merge patch, it keeps a null.
+func mergeInto(target, changes object) {
+	for key, value := range changes {
+		existing, wasMapping := target[key].(object)
+		changed, isMapping := value.(object)
+		if wasMapping && isMapping {
+			mergeInto(existing, changed)
+		} else {
+			target[key] = value
+		}
+	}
 }
 
 // withShorterPeriod edits a manifest as the diff in the step "Keep the table small" shows.
@@ -173,10 +212,8 @@ func TestPrepareGuide_LastStepShortensPeriod(t *testing.T) {
 // Most applications have a sync transport, and many have their own retries or a batch handler.
 func TestPrepareGuide_StepsFitOrdinaryApplication(t *testing.T) {
 	t.Parallel()
-	dir := preparedApplication(t)
-	plain := search(t, "`(plain: .*?)`", prepareGuide)[0].text
-	editConfig(t, dir, "      async:\n", "      sync: 'sync://'\n      "+plain+"\n      async:\n")
-	editConfig(t, dir, "        inbox:", "        retry_strategy: {max_retries: 5}\n        inbox:")
+	dir := splitApplication(t)
+	mergeConfig(t, dir, "framework: {messenger: {transports: {sync: 'sync://', orders: {retry_strategy: {max_retries: 5}}}}}")
 	const handler = "<?php\n\nfinal class Indexer implements BatchHandlerInterface {}\n"
 	must.Succeed(t, os.MkdirAll(filepath.Join(dir, "src"), 0o700))
 	must.Succeed(t, os.WriteFile(filepath.Join(dir, "src", "Indexer.php"), []byte(handler), 0o600))
@@ -185,11 +222,12 @@ func TestPrepareGuide_StepsFitOrdinaryApplication(t *testing.T) {
 	terminal := newShell(t, dir)
 	for _, c := range []command{
 		importer,
-		{"cat inbox.yaml", "...\n- name: sync\n...\nmaxRetries: 5\n..."},
+		{"cat inbox.yaml", "...\nmaxRetries: 5\n...\n- name: sync\n..."},
 		{linter.text, "...\nsrc/Indexer.php:3...\n...\nerrors: 0, warnings: 1, notes: 0 (searched src)"},
-		{text: `sed -i 's/^    - name: plain$/&\n      batchHandlers: true/' inbox.yaml`},
+		{text: `sed -i 's/^    - name: async$/&\n      batchHandlers: true/' inbox.yaml`},
 		{linter.text + " --strict", linter.output},
-		{text: "inbox check -f inbox.yaml"},
+		{text: "inbox check -f inbox.yaml > result"},
+		{text: "! grep UnprotectedTransports result"},
 	} {
 		terminal.run(t, c)
 	}

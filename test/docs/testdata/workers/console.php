@@ -50,13 +50,16 @@ final class WorkerKernel extends Kernel
     {
         $config = Yaml::parseFile($file);
         $messenger = &$config['framework']['messenger'];
-        $inbox = $messenger['transports']['async']['inbox'] ?? null;
-        unset($messenger['identity_stamps'], $messenger['transports']['async']['inbox']);
-        if ($inbox) {
-            $container->register('backported_inbox', MiddlewareInterface::class)
+        unset($messenger['identity_stamps']);
+        foreach ($messenger['transports'] as $name => $transport) {
+            if (!isset($transport['inbox'])) {
+                continue;
+            }
+            unset($messenger['transports'][$name]['inbox']);
+            $container->register("backported_inbox.$name", MiddlewareInterface::class)
                 ->setFactory('App\inboxMiddleware')
-                ->setArguments([new Reference('doctrine.dbal.default_connection'), 'async', $inbox['retention']]);
-            $messenger['buses']['messenger.bus.default']['middleware'][] = 'backported_inbox';
+                ->setArguments([new Reference('database_connection'), $name, $transport['inbox']['retention']]);
+            $messenger['buses']['messenger.bus.default']['middleware'][] = "backported_inbox.$name";
         }
         $copy = $this->getCacheDir().'/messenger.yaml';
         file_put_contents($copy, Yaml::dump($config));

@@ -33,6 +33,14 @@ final class Task
     }
 }
 
+interface AsyncMessage
+{
+}
+
+final class PlaceOrder implements AsyncMessage
+{
+}
+
 final class BatchItem
 {
 }
@@ -72,6 +80,16 @@ final class Handlers
     {
         $seesWork = $this->db->fetchOne('SELECT EXISTS (SELECT FROM work)');
         $this->save($seesWork ? 'followed up' : 'followed up too early');
+    }
+
+    public function storeOrder(PlaceOrder $order): void
+    {
+        $this->save('ordered');
+    }
+
+    private function placeOrder(): void
+    {
+        $this->bus->dispatch(new PlaceOrder(), [new MessageIdStamp('order')]);
     }
 
     private function ship(): void
@@ -220,7 +238,7 @@ final class SendingListener
     }
 }
 
-/** Takes ten messages at a time, and fails the last one. */
+/** Takes ten messages at a time. */
 final class BatchHandler implements BatchHandlerInterface
 {
     use BatchHandlerTrait;
@@ -236,11 +254,7 @@ final class BatchHandler implements BatchHandlerInterface
 
     private function process(array $jobs): void
     {
-        foreach ($jobs as $index => [, $ack]) {
-            if (9 === $index) {
-                $ack->nack(new \RuntimeException('The tenth item is invalid.'));
-                continue;
-            }
+        foreach ($jobs as [, $ack]) {
             $this->db->insert('work', ['result' => 'item']);
             $ack->ack();
         }

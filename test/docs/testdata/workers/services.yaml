@@ -26,6 +26,7 @@ services:
     - {name: messenger.message_handler, handles: App\Task, method: runSecondHandler}
     - {name: messenger.message_handler, handles: App\DoctrineFollowUp, method: followUp}
     - {name: messenger.message_handler, handles: App\BrokerFollowUp, method: followUp}
+    - {name: messenger.message_handler, handles: App\PlaceOrder, method: storeOrder}
   App\BatchHandler:
     tags: [messenger.message_handler]
   App\DriverCommand:
@@ -43,6 +44,7 @@ services:
     class: Doctrine\ORM\EntityManager
     factory: App\entityManager
     public: true
+  database_connection: '@doctrine.dbal.default_connection' # the inbox's default connection
   Doctrine\DBAL\Connection: '@doctrine.dbal.default_connection'
   Doctrine\ORM\EntityManagerInterface: '@doctrine.orm.default_entity_manager'
   messenger.transport.doctrine.factory:
