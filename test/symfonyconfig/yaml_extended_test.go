@@ -12,13 +12,13 @@ import (
 var harmlessDifferences = map[string]string{
 	"0x1F: a":       "the key is unknown, which Load refuses",
 	"2001-01-01: a": "the key is unknown, which Load refuses",
-	"\ufeffa: b":    "the kernel refuses a root key with a byte order mark",
 	"{? a: b}":      "no setting is named ?",
 	"[?a]":          "no middleware or import starts with ?",
 }
 
 // versionDifferences lists the snippets on which Symfony's versions disagree, and why either reading is safe.
 var versionDifferences = map[string]string{
+	"\ufeffa: b":   "6.4.50 skips a byte order mark, as we do; 5.4 keeps it in the root key, which the kernel refuses",
 	"--- a":        "5.4 reads another scalar than 8.1, but a scalar is not a configuration",
 	"'<<': {a: b}": "5.4 merges a quoted << and 8.1 does not, but no setting is named <<",
 }

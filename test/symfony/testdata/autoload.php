@@ -9,6 +9,7 @@ if (getenv('SYMFONY_AUTOLOAD')) {
     return;
 }
 
+require_once __DIR__.'/InstalledVersions.php';
 require_once 'Doctrine/DBAL/autoload.php';
 require_once 'Doctrine/ORM/autoload.php';
 require_once 'Symfony/Bridge/Doctrine/autoload.php';
