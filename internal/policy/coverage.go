@@ -57,7 +57,7 @@ func coverage(in *inputs, table *v1alpha1.TableStatus, transports []v1alpha1.Tra
 }
 
 // coverageComplete reports gaps in the inbox's protection, and transports that have recent records but are
-// not declared with an inbox. A work transport without an inbox is the user's choice, and no gap. The
+// not declared with an inbox. A work transport without an inbox is the user's choice, not a gap. The
 // condition is True only after a record of each transport with an inbox was found.
 func coverageComplete(spec *v1alpha1.MessagingInboxSpec, seen coverageEvidence) metav1.Condition {
 	const conditionType = v1alpha1.ConditionCoverageComplete
@@ -84,7 +84,7 @@ func coverageComplete(spec *v1alpha1.MessagingInboxSpec, seen coverageEvidence) 
 		return isUnknown(conditionType, v1alpha1.ReasonNotInspected, "The table was not checked for records.")
 	case len(optedOut) > 0:
 		return isTrue(conditionType, v1alpha1.ReasonSucceeded,
-			"The inbox records every declared transport that can redeliver messages, except those with no inbox: %s.",
+			"No inbox is declared for %s. The inbox records every other declared transport that can redeliver messages.",
 			joinNames(optedOut))
 	default:
 		return isTrue(conditionType, v1alpha1.ReasonSucceeded,
@@ -95,8 +95,8 @@ func coverageComplete(spec *v1alpha1.MessagingInboxSpec, seen coverageEvidence) 
 // transportsWithoutInbox returns the transports that can redeliver messages but have no inbox. It omits outboxes,
 // excluded tables, and failure transports, including those of UnusedFailureTransports.
 //
-// optedOut are work transports, because the spec says what happens to their failed messages. unexplained are
-// the others. Each of them may be a former failure queue with an unusual name, such as dead.
+// optedOut are assumed to be work transports, because the spec says what happens to their failed messages.
+// unexplained are the others. Each of them may be a former failure queue with an unusual name, such as dead.
 func transportsWithoutInbox(spec *v1alpha1.MessagingInboxSpec) (optedOut, unexplained []string) {
 	auxiliary := auxiliaryTransports(spec)
 	unused := UnusedFailureTransports(spec)
@@ -156,10 +156,11 @@ func unprotectedTransports(spec *v1alpha1.MessagingInboxSpec) string {
 		describe(slices.Compact(chained), "Symfony finds no record from a second failure transport. Use only one."))
 }
 
-// mayBeCopy reports whether a transport with neither an inbox nor a failure transport is declared like a parked
-// copy of a queue table. A work queue with a table of its own looks the same.
+// mayBeCopy reports whether a transport without an inbox is declared like a parked copy of a queue table. A
+// work queue with a table of its own looks the same.
 func mayBeCopy(t *v1alpha1.Transport) bool {
-	return namesTable(t) && !hasOwnURL(t) && t.Outbox == ""
+	hasRoute := t.FailureTransport != "" || t.Outbox != ""
+	return namesTable(t) && !hasOwnURL(t) && !hasRoute
 }
 
 // failureName matches the usual names of a failure transport, such as failed and failed_high.

@@ -80,7 +80,7 @@ func TestCoverage_AcceptsWorkTransportWithoutInbox(t *testing.T) {
 		mustBe(t, coverageComplete(spec, seen), metav1.ConditionUnknown, v1alpha1.ReasonNoRecords, "No record of orders was")
 
 		seen.LastRecords["orders"] = noon
-		mustBe(t, coverageComplete(spec, seen), metav1.ConditionTrue, v1alpha1.ReasonSucceeded, "with no inbox: async.")
+		mustBe(t, coverageComplete(spec, seen), metav1.ConditionTrue, v1alpha1.ReasonSucceeded, "No inbox is declared for async.")
 
 		seen.Uncovered = []v1alpha1.UncoveredTransport{{Name: "async"}}
 		mustBe(t, coverageComplete(spec, seen), metav1.ConditionFalse, v1alpha1.ReasonUncoveredRecords)

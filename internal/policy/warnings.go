@@ -44,7 +44,7 @@ func RecordsProtected(warnings []v1alpha1.Warning) metav1.Condition {
 }
 
 // warningReason returns status.warningReason. A printer column can show only one field, and no other column
-// shows a forgotten transport. A gap that the spec declares, such as inbox: false, is omitted.
+// shows a forgotten transport. A gap that the spec declares, such as batch handlers, is omitted.
 func warningReason(spec *v1alpha1.MessagingInboxSpec, warnings []v1alpha1.Warning, table *v1alpha1.TableStatus) string {
 	switch {
 	case len(warnings) > 0:

@@ -34,8 +34,9 @@ var batchHandler = &Rule{
 // checkBatchTransport reports a transport with batch handlers that has an inbox, or that inbox_transaction
 // lists. Every bus counts, because the configuration does not show which bus the messages use.
 //
-// Symfony's own transaction middleware is accepted. Symfony 6.4.50 retries a whole batch if its last message
-// fails, so without that middleware's rollback, the work of the other messages would be stored twice.
+// Symfony's own transaction middleware is accepted, because removing it is not safe either. If the last
+// message of a batch fails, Symfony 8.1.10 acknowledges the others, so a rollback loses their work. The later
+// release 6.4.50 retries them, so without a rollback, their work is stored twice.
 func (s *subject) checkBatchTransport(t *messenger.Transport, report reporter) {
 	if t.HasInbox {
 		report(t.At, "%q has batch handlers and an inbox", t.Name)

@@ -122,7 +122,7 @@ var inboxMiddlewareMisplaced = &Rule{
 	},
 }
 
-// connectionMiddleware can close the connection. A ping does so if it fails.
+// connectionMiddleware lists the middleware that can close the connection. A failed ping closes it too.
 var connectionMiddleware = []string{
 	"doctrine_ping_connection", "doctrine_close_connection",
 	"doctrine_dbal_ping_connection", "doctrine_dbal_close_connection",

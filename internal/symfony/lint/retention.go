@@ -99,7 +99,7 @@ var retentionsDiffer = &Rule{
 	ID:       "inbox-retentions-differ",
 	Severity: Error,
 	Summary:  "The retentions differ and the manifest has no period, so every transport would be pruned at the shortest.",
-	Fix:      "Give each transport the same retention. If they must differ, set spec.retention.period to the longest.",
+	Fix:      "Give each inbox the same retention. If they must differ, set spec.retention.period to the longest.",
 	check: func(s *subject, report reporter) {
 		for _, spec := range s.specs {
 			retentions, known := importer.RetentionsOf(s.Configuration, spec.inbox)
@@ -117,7 +117,7 @@ var periodExceedsRetention = &Rule{
 	ID:       "period-exceeds-retention",
 	Severity: Warning,
 	Summary:  "Symfony deletes the records of every transport before they reach the manifest's period.",
-	Fix:      "Raise inbox.retention on each transport and deploy it. Then raise spec.retention.applicationPeriod.",
+	Fix:      "Raise inbox.retention on each transport with an inbox, and deploy it. Then raise spec.retention.applicationPeriod.",
 	Causes:   []*Rule{manifestDiffers},
 	check: func(s *subject, report reporter) {
 		for _, spec := range s.specs {
@@ -148,7 +148,7 @@ var periodBetweenRetentions = &Rule{
 	ID:       "period-between-retentions",
 	Severity: Warning,
 	Summary:  "The manifest's period is below the longest retention, and may be out of date.",
-	Fix: "Give each transport the same retention, and set spec.retention.applicationPeriod to it. " +
+	Fix: "Give each inbox the same retention, and set spec.retention.applicationPeriod to it. " +
 		"Remove spec.retention.period unless you chose it. If the retentions must differ, set the period to the longest.",
 	check: func(s *subject, report reporter) {
 		for _, spec := range s.specs {

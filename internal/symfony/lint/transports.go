@@ -84,7 +84,7 @@ var transportsShareQueue = &Rule{
 	ID:       "transports-share-queue",
 	Severity: Error,
 	Summary:  "Two transports consume one queue, so a message can be handled once under each name.",
-	Fix: "Give each transport its own queue, with the option queue_name or tube_name. " +
+	Fix: "Give each transport its own queue. Set the option queue_name for Doctrine and SQS, or tube_name for Beanstalkd. " +
 		"For RabbitMQ, set both exchange.name and queues, because by default every queue of an exchange gets every message. " +
 		"For Redis, change the first part of the DSN's path, as in redis://host/failed.",
 	check: func(s *subject, report reporter) {
