@@ -99,7 +99,7 @@ func (r *Result) importRetention() {
 	}
 }
 
-const longestPeriodComment = `These are the shortest and the longest inbox.retention. Give every transport the same retention.
+const longestPeriodComment = `These are the shortest and the longest inbox.retention. Give every inbox the same retention.
 Then set applicationPeriod to it, and remove period.`
 
 const retentionAdvice = `We recommend that Symfony keeps records for a year, which leaves more time to fix an outage of renewal:
