@@ -81,7 +81,6 @@ func TestPrune_IgnoresServerAndSessionTimeZone(t *testing.T) {
 			i.expect(r, ResultDone, ReasonCompleted, 999+1)
 			must.Equal(t, i.number(`SELECT count(*) FROM messenger_inbox WHERE message_id = 'kept'`), 1, "unexpired records")
 			must.Equal(t, i.ageInHours("orders"), 0, "age of the renewed record")
-			must.Equal(t, time.Since(*r.OldestRemaining).Round(time.Hour), week, "age of the oldest record")
 		})
 	}
 }

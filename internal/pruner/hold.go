@@ -17,6 +17,9 @@ var errHeld = errors.New("deletion is on hold")
 // lastingAfter is how long after its expiry a remaining record causes Report.LastingHold.
 const lastingAfter = 7 * 24 * time.Hour
 
+// minTimestamp is a lower bound for the times of all records.
+var minTimestamp = time.Date(-4712, 1, 1, 0, 0, 0, 0, time.UTC)
+
 // reportWithheld says why expired records remain, if the limit keeps any. It reports whether it does.
 func (r *run) reportWithheld(ctx context.Context, limit lease.Limit, expired time.Time) (bool, error) {
 	from := r.cutoff
@@ -77,10 +80,17 @@ func (r *run) reportLockedOut(ctx context.Context) error {
 	return err
 }
 
+// oldestCoveredSQL returns the time of the oldest record at or after $1 of the transports $2.
+const oldestCoveredSQL = `SELECT min(at) FROM (` + withTransportsSQL + `
+	SELECT t.name, head.at
+	FROM (SELECT "consumer" AS name FROM transports WHERE "consumer"::text = ANY ($2::text[])) t, LATERAL (
+		SELECT "handled_at" AS at FROM {table} r
+		WHERE r."consumer" = t.name AND "handled_at" >= $1 AND "handled_at" < 'infinity' ORDER BY 1 LIMIT 1) head
+	ORDER BY 2 LIMIT 1) AS found`
+
 // oldestCovered returns the time of the oldest record of a covered transport at or after from, or nil.
 func (r *run) oldestCovered(ctx context.Context, from time.Time) (oldest *time.Time, err error) {
-	first := fmt.Sprintf(firstRecordsSQL, `"consumer"::text = ANY ($2::text[])`, `"handled_at" >= $1 AND "handled_at" < 'infinity'`, 1)
-	sql := r.table.sql(`SELECT min(at) FROM (` + first + `) AS found`)
+	sql := r.table.sql(oldestCoveredSQL)
 	err = r.retry(ctx, func() error { return r.session.read(ctx, &oldest, sql, r.table.value(from), r.table.covered) })
 	if err != nil {
 		return nil, fmt.Errorf("find the oldest record of %s: %w", r.table.name, err)

@@ -133,9 +133,6 @@ func TestPrune_DoesNotTreatLeaseRowsAsRecords(t *testing.T) {
 	backdate.Leases(t, i.url, 8*day)
 	report := i.prune(i.options())
 	i.expect(report, ResultDone, ReasonCompleted, 0)
-	if report.OldestRemaining != nil || len(report.Uncovered) > 0 {
-		t.Errorf("oldest %v, uncovered %+v", report.OldestRemaining, report.Uncovered)
-	}
 	must.Equal(t, len(i.leaseRows()), 2, "lease rows")
 }
 

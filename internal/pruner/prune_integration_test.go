@@ -4,8 +4,8 @@ package pruner
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
-	"slices"
 	"testing"
 	"time"
 
@@ -52,9 +52,6 @@ func TestPrune_KeepsUncoveredTransports(t *testing.T) {
 	i.expect(report, ResultDone, ReasonCompleted, 3250)
 	if kept := i.number("SELECT count(*) FROM messenger_inbox WHERE consumer = 'forgotten'"); kept != 1250 || i.count() != 1250 {
 		t.Errorf("%d of 1250 records of the other transport are left, and %d of all", kept, i.count())
-	}
-	if want := []Uncovered{{Transport: "forgotten", Records: 1250}}; !slices.Equal(report.Uncovered, want) {
-		t.Errorf("the report counts %+v, want %+v", report.Uncovered, want)
 	}
 }
 
@@ -119,9 +116,31 @@ func TestPrune_AcceptsEmptyTable(t *testing.T) {
 	i := newInbox(t)
 	r := i.prune(i.options())
 	i.expect(r, ResultDone, ReasonCompleted, 0)
-	if r.OldestRemaining != nil || r.Cutoff == nil {
+	if r.Cutoff == nil {
 		t.Errorf("report of an empty table: %+v", r)
 	}
+}
+
+func TestPrune_ReportEncodesAsJSON(t *testing.T) {
+	t.Parallel()
+	i := newInbox(t)
+	i.fill(10, week+time.Hour)
+	encoded := must.Get(i.prune(i.options()).JSON()).Or(t)
+	var object map[string]any
+	if err := json.Unmarshal(encoded, &object); err != nil || object["result"] != "Done" || object["rowsDeleted"] != 10.0 ||
+		object["cutoff"] == nil {
+		t.Errorf("%v: %s", err, encoded)
+	}
+}
+
+func TestPrune_DeletesRecordFromBeforeYearOne(t *testing.T) {
+	t.Parallel()
+	i := newInbox(t)
+	i.exec(`INSERT INTO messenger_inbox VALUES ('orders', 'a', '0044-03-15 12:00:00+00 BC'),
+		('orders', 'b', '20000-01-01 00:00:00+00')`)
+	report := i.prune(i.options())
+	i.expect(report, ResultDone, ReasonCompleted, 1)
+	must.Get(report.JSON()).Or(t)
 }
 
 func TestPrune_QuotesIdentifiers(t *testing.T) {

@@ -13,6 +13,16 @@ import (
 // unique key. The operand is a transport condition.
 const staleSQL = `%s AND "message_id" = ANY ($1::text[]) AND "handled_at" + interval '0' < $2`
 
+// withTransportsSQL defines the CTE "transports": the distinct transport names followed by a NULL,
+// found with one index lookup per name. It reads the index backward to land on each transport's
+// newest record, which avoids the dead entries that pruning leaves at the old end. Records
+// without a transport are never deleted.
+const withTransportsSQL = `WITH RECURSIVE transports AS (
+		(SELECT "consumer" FROM {table} WHERE "consumer" IS NOT NULL ORDER BY "consumer" DESC LIMIT 1)
+		UNION ALL
+		SELECT (SELECT r."consumer" FROM {table} r WHERE r."consumer" < t."consumer" ORDER BY 1 DESC LIMIT 1)
+		FROM transports t WHERE t."consumer" IS NOT NULL)`
+
 // everyTransportSQL is equivalent to leasetable.IsRecord, but lets PostgreSQL search the unique key,
 // which starts with the transport.
 const everyTransportSQL = `"consumer" = ANY (ARRAY(` + withTransportsSQL + `

@@ -75,10 +75,6 @@ type Report struct {
 	// Cutoff is the time, in UTC, before which records were expired. It is nil if deletion did not
 	// start.
 	Cutoff *time.Time `json:"cutoff,omitempty"`
-	// OldestRemaining is the time of the oldest record after the run. It is nil if the table is empty.
-	OldestRemaining *time.Time `json:"oldestRemaining,omitempty"`
-	// Uncovered lists the uncovered transports with the most expired records, which were kept.
-	Uncovered []Uncovered `json:"uncovered,omitempty"`
 	// DurationSeconds is the duration of the run.
 	DurationSeconds float64 `json:"durationSeconds"`
 	// Batches is the number of successful batches.
@@ -96,52 +92,18 @@ type Progress struct {
 }
 
 // JSON encodes the report on one line of less than 4096 bytes. It truncates the message and the
-// lists to fit, and clamps times to the years 1 to 9999.
+// scan report to fit.
 func (r Report) JSON() ([]byte, error) {
-	uncovered, err := boundUncovered(r.Uncovered)
-	if err != nil {
-		return nil, err
-	}
 	bounded := r
-	bounded.Cutoff = clampToRFC3339(r.Cutoff)
-	bounded.OldestRemaining = clampToRFC3339(r.OldestRemaining)
 	bounded.Scan = boundScan(r.Scan)
-	bounded.Uncovered = uncovered
 	for {
-		encoded, encodeErr := json.Marshal(bounded)
-		if encodeErr != nil || len(encoded) < maxReportBytes {
-			return encoded, encodeErr
+		encoded, err := json.Marshal(bounded)
+		if err != nil || len(encoded) < maxReportBytes {
+			return encoded, err
 		}
 		// JSON can expand a byte to six, so cutting a sixth of the excess never cuts too much.
 		excess := max((len(encoded)-maxReportBytes)/6, 1)
 		bounded.Message = truncateText(bounded.Message, len(bounded.Message)-excess-len(ellipsis))
-	}
-}
-
-// clampToRFC3339 returns the nearest time that RFC 3339 can express.
-func clampToRFC3339(at *time.Time) *time.Time {
-	if at == nil {
-		return nil
-	}
-	first := time.Date(1, 1, 1, 0, 0, 0, 0, time.UTC)
-	last := time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC)
-	switch {
-	case at.Before(first):
-		return &first
-	case at.After(last):
-		return &last
-	}
-	return at
-}
-
-// boundUncovered returns the start of the list that fits in a quarter of the maximum report size.
-func boundUncovered(uncovered []Uncovered) ([]Uncovered, error) {
-	for {
-		encoded, err := json.Marshal(uncovered)
-		if err != nil || len(encoded) <= maxReportBytes/4 {
-			return uncovered, err
-		}
-		uncovered = uncovered[:len(uncovered)-1]
 	}
 }
 

@@ -29,30 +29,6 @@ func TestReportJSON_FitsTerminationMessage(t *testing.T) {
 	}
 }
 
-func TestReportJSON_LimitsUncoveredNames(t *testing.T) {
-	for name, test := range map[string]struct {
-		transport string
-		want      int
-	}{
-		"short":              {"orders", 5},
-		"as long as allowed": {strings.Repeat("x", 190), 4},
-		"control characters": {strings.Repeat("\x01", 190), 0},
-	} {
-		t.Run(name, func(t *testing.T) {
-			report := Report{Result: ResultDone, Message: strings.Repeat("text ", 2000)}
-			for range maxUncoveredNames {
-				report.Uncovered = append(report.Uncovered, Uncovered{Transport: test.transport, Records: 1 << 40, AtLeast: true})
-			}
-			encoded := must.Get(report.JSON()).Or(t)
-			var back Report
-			must.Succeed(t, json.Unmarshal(encoded, &back))
-			if len(encoded) >= 4096 || len(back.Uncovered) != test.want || len(back.Message) < 2000 {
-				t.Errorf("%d bytes, %d names, a message of %d: %.80s", len(encoded), len(back.Uncovered), len(back.Message), encoded)
-			}
-		})
-	}
-}
-
 func TestReportNote_WritesWholeSentences(t *testing.T) {
 	var report Report
 	report.note("the table is locked.")

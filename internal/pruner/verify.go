@@ -5,6 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
+
+	"github.com/messaginginbox/operator/internal/display"
 )
 
 const (
@@ -25,7 +28,7 @@ const deleteTriggersSQL = `SELECT coalesce(array_agg(name), '{}') FROM (
 		AND tgtype & 11 = 11 AND NOT tgisinternal AND tgenabled IN ('O', 'A')
 	ORDER BY name LIMIT 5) AS found`
 
-// conclude verifies a completed deletion and adds the summary to the report.
+// conclude verifies a completed deletion and reports how many records were deleted.
 func (r *run) conclude(ctx context.Context) error {
 	if r.report.Result == ResultDone {
 		// Check that the table was not altered or replaced during the run. Each DELETE checks this too,
@@ -34,26 +37,26 @@ func (r *run) conclude(ctx context.Context) error {
 			return err
 		}
 	}
-	if r.deletedAll() {
+	if r.report.Result == ResultDone && !r.options.DryRun {
 		if err := r.checkLeftovers(ctx); err != nil {
 			return err
 		}
 	}
-	report := r.report
-	err := r.retry(ctx, func() error {
-		r.report = report
-		return r.summarize(ctx)
-	})
-	var early *stopped
-	if errors.As(err, &early) || ctx.Err() != nil || sqlState(err) == queryCanceled {
-		// The summary is optional, and its queries can time out reading past deleted records.
-		err = nil
-	}
-	return err
+	r.noteDeleted()
+	return nil
 }
 
-// deletedAll reports whether no expired record of a covered transport is known to remain.
-func (r *run) deletedAll() bool { return r.report.Result == ResultDone && !r.options.DryRun }
+func (r *run) noteDeleted() {
+	verb := "deleted"
+	if r.options.DryRun {
+		verb = "would delete"
+	}
+	r.report.note("%s %s older than %s from %s",
+		verb, display.Count(r.report.RowsDeleted, "record"), r.cutoff.Format(time.RFC3339), r.table.name)
+	if r.options.DryRun && r.report.Scan != nil {
+		r.report.note("this count is an upper bound, because a dry run ignores renewal and holds")
+	}
+}
 
 // checkLeftovers changes the result if expired records survived a complete deletion. A trigger can keep
 // a record silently, and another session can write one into a range that was already deleted.
@@ -112,4 +115,11 @@ func (r *run) countLeftovers(ctx context.Context) (left int64, err error) {
 		return 0, fmt.Errorf("count the remaining expired records in %s: %w", r.table.name, err)
 	}
 	return min(left, maxLeft), nil
+}
+
+func expiredRecords(count int64, lowerBound bool) string {
+	if lowerBound {
+		return fmt.Sprintf("%d or more expired records", count)
+	}
+	return display.Count(count, "expired record")
 }

@@ -91,3 +91,20 @@ func TestPrune_ReportsRecordsInsertedIntoDeletedRange(t *testing.T) {
 	}
 	i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 7)
 }
+
+func TestPrune_DoesNotBlameTriggerAtTimeLimit(t *testing.T) {
+	t.Parallel()
+	i := newInboxOf(t, defaultContract, "timestamp")
+	i.exec(`INSERT INTO messenger_inbox
+		SELECT 'orders', n::text, timestamptz '2026-01-01 00:00:00+00' + n * interval '1 second'
+		FROM generate_series(0, 999) n`)
+	i.exec(`CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql
+		AS 'BEGIN RETURN CASE WHEN OLD.message_id <> ''0'' THEN OLD END; END'`)
+	i.exec(`CREATE TRIGGER keep BEFORE DELETE ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION keep()`)
+	o := i.options()
+	o.BatchSize = 100
+	r := i.pruneWatching(o, func(running *run, _ Progress) { expire(running) })
+	must.Equal(t, r.Result, ResultIncomplete, r.Message)
+	must.Equal(t, r.Reason, ReasonTimeLimit)
+	must.Contain(t, r.Message, "Deleted ")
+}

@@ -80,16 +80,3 @@ func (r records) without(other records) records {
 	}
 	return rest
 }
-
-// oldest returns the earliest finite timestamp.
-func (r records) oldest() (earliest time.Time, found bool) {
-	for _, m := range r {
-		if m.null || m.before || m.after {
-			continue
-		}
-		if !found || m.at.Before(earliest) {
-			earliest, found = m.at, true
-		}
-	}
-	return earliest, found
-}

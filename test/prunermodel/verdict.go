@@ -2,7 +2,6 @@ package prunermodel
 
 import (
 	"fmt"
-	"maps"
 	"regexp"
 	"strconv"
 	"time"
@@ -51,7 +50,7 @@ func evaluate(o observation) []string {
 		return v.violations
 	}
 	v.checkResult()
-	v.checkSummary()
+	v.checkMessage()
 	if o.faultKind == noFault && len(o.inserted)+len(o.renewed)+len(o.uncertain) == 0 {
 		v.checkProgress()
 	}
@@ -234,15 +233,6 @@ func (m timestamp) String() string {
 	return m.at.Format("2006-01-02 15:04:05.000000")
 }
 
-// sameInstant reports whether a reported instant matches a column value. JSON limits years to
-// 1 through 9999.
-func (v *verdict) sameInstant(reported, at time.Time) bool {
-	if at.Year() < 1 && reported.Year() == 1 || at.Year() >= 9999 && reported.Year() == 9999 {
-		return true
-	}
-	return reported.Equal(at)
-}
-
 var deletedPattern = regexp.MustCompile(`(?i)(?:deleted|would delete) (\d+) records? `)
 
 // numberIn extracts a number from a message.
@@ -255,38 +245,10 @@ func numberIn(message string, pattern *regexp.Regexp) (number int64, found bool)
 	return number, err == nil
 }
 
-// summarized returns the records that the summary can find: those with a transport.
-func (v *verdict) summarized(all records) records {
-	found := maps.Clone(all)
-	maps.DeleteFunc(found, func(k key, _ timestamp) bool { return k.noTransport })
-	return found
-}
-
-// checkSummary checks the report's message, uncovered transports and oldest record.
-func (v *verdict) checkSummary() {
+// checkMessage checks the count in the report's message.
+func (v *verdict) checkMessage() {
 	r := v.result.report
 	if said, found := numberIn(r.Message, deletedPattern); found && said != r.RowsDeleted {
 		v.failf("the message says %d records, the report %d: %s", said, r.RowsDeleted, r.Message)
-	}
-	if len(v.renewed)+len(v.uncertain)+len(v.inserted) > 0 || v.faultKind != noFault {
-		return
-	}
-	uncovered := v.summarized(v.uncovered)
-	for _, result := range r.Uncovered {
-		kept := int64(0)
-		for k := range uncovered {
-			if k.transport == result.Transport {
-				kept++
-			}
-		}
-		if kept != result.Records {
-			v.failf("the report says %d records of the transport %q, and there are %d", result.Records, result.Transport, kept)
-		}
-	}
-	oldest, found := v.summarized(v.after.withoutLeases()).oldest()
-	if at := r.OldestRemaining; at != nil && (!found || !v.sameInstant(*at, oldest)) {
-		v.failf("the oldest remaining is of %s, and in the table it is %v", at, oldest)
-	} else if at == nil && found && r.Result == pruner.ResultDone {
-		v.failf("the report has no oldest remaining record, and in the table it is of %v", oldest)
 	}
 }

@@ -36,9 +36,8 @@ func validObservation() observation {
 		inserted: map[key]bool{}, renewed: map[key]bool{}, uncertain: map[key]bool{},
 	}
 	o.after = records{foreign: o.before[foreign], young: o.before[young], ownRow: {at: noon}}
-	oldest := o.before[foreign].at
 	o.result = result{rows: expired, report: &pruner.Report{
-		Result: pruner.ResultDone, Reason: pruner.ReasonCompleted, RowsDeleted: expired, Cutoff: &cut, OldestRemaining: &oldest,
+		Result: pruner.ResultDone, Reason: pruner.ReasonCompleted, RowsDeleted: expired, Cutoff: &cut,
 		Message: `deleted 2 records from "public"."messenger_inbox"`,
 	}}
 	return o
@@ -87,11 +86,6 @@ func TestEvaluate_DetectsEachViolation(t *testing.T) {
 		{"wrong count in the message", func(o *observation) {
 			o.result.report.Message = strings.Replace(o.result.report.Message, "2 records", "3 records", 1)
 		}, "the message says 3"},
-		{"wrong uncovered count", func(o *observation) {
-			o.result.report.Uncovered = []pruner.Uncovered{{Transport: "mails", Records: 2}}
-		}, "2 records of the transport \"mails\", and there are 1"},
-		{"another oldest record", func(o *observation) { o.result.report.OldestRemaining = &noon }, "the oldest remaining"},
-		{"no oldest record", func(o *observation) { o.result.report.OldestRemaining = nil }, "no oldest remaining"},
 		{"deleted without an index", func(o *observation) { o.unindexed = true }, "without an index"},
 		{"wrong leftover count", func(o *observation) { o.result.report.Left = 7 }, "7 due records are left"},
 		{"refused for no reason", func(o *observation) {
