@@ -32,11 +32,9 @@ const (
 
 var amqpKind = kind{
 	redelivery: func(t Transport, k kind) part {
-		if t.HandlesRedelivered {
-			return known(connectionLoss(t))
-		}
 		// Symfony rejects a redelivered message and resends it through the retry strategy, so
-		// handlers receive it one retry delay later.
+		// handlers receive it one retry delay later. With reject_redelivered_messages: false, they
+		// receive it sooner.
 		return known(connectionLoss(t)).plus(firstRetryDelay(t, k))
 	},
 	retryDelays: strategyDelays,

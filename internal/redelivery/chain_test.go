@@ -239,10 +239,11 @@ func TestWindow_UsesHopSettings(t *testing.T) {
 			relayed, []Transport{set(relay, func(t *Transport) { t.ReplayWindow = Declared(7 * hour) })},
 			term(TermReplay, 7*hour, OriginDeclared),
 		},
-		"rejections: the hop's own option": {at("orders", Transport{Type: Beanstalkd, FailureTransport: "dead"}),
+		"rejections: the hop's own retry strategy": {at("orders", Transport{Type: Beanstalkd, FailureTransport: "dead"}),
 			[]Transport{
 				at("dead", Transport{
-					Type: AMQP, Heartbeat: Declared(20 * second), HandlesRedelivered: true, MaxAge: Declared(hour),
+					Type: AMQP, Heartbeat: Declared(20 * second), MaxAge: Declared(hour),
+					Retry: RetryStrategy{MaxRetries: DeclaredCount(0)},
 				}),
 			},
 			term(TermRedelivery, minute, OriginDeclared, "dead")},

@@ -65,7 +65,6 @@ func drawTransport(t *rapid.T, name string) Transport {
 		transport.Retry.Multiplier = new(anyRatio.Draw(t, name+" multiplier"))
 		transport.Retry.Jitter = new(anyRatio.Draw(t, name+" jitter"))
 	}
-	transport.HandlesRedelivered = rapid.Bool().Draw(t, name+" handles redelivered")
 	transport.SyncRetry = rapid.Bool().Draw(t, name+" sync retries")
 	transport.SyncFailureTransport = rapid.Bool().Draw(t, name+" sync has a failure transport")
 	transport.Retry.Service = rapid.SampledFrom([]string{"", "", "app.retry"}).Draw(t, name+" service")

@@ -130,10 +130,6 @@ type Transport struct {
 	ConsumerTimeout Setting
 	// Heartbeat is the heartbeat interval of an amqp transport. 0 disables heartbeats.
 	Heartbeat Setting
-	// HandlesRedelivered corresponds to reject_redelivered_messages: false. Messages that RabbitMQ
-	// redelivers then reach the handlers without a retry delay. The API leaves it false, which gives
-	// the longer window; the simulator checks both.
-	HandlesRedelivered bool
 	// VisibilityTimeout is the visibility timeout of an SQS queue.
 	VisibilityTimeout Setting
 	// TTR is the time to run of a beanstalkd transport.

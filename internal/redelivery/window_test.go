@@ -92,16 +92,6 @@ func TestRedelivery_EachType(t *testing.T) {
 			}, 66*minute + minute, OriginDeclared,
 		},
 
-		"amqp whose redeliveries are not rejected": {
-			Transport{Type: AMQP, Heartbeat: Declared(20 * second), HandlesRedelivered: true}, minute, OriginDeclared,
-		},
-		"amqp like that, with a service": {
-			Transport{
-				Type: AMQP, Heartbeat: Declared(20 * second), HandlesRedelivered: true,
-				Retry: RetryStrategy{Service: "app.retry", MaxTotal: Declared(hour)},
-			}, minute, OriginDeclared,
-		},
-
 		"sqs by default: the service's maximum": {Transport{Type: SQS}, (43200 + 9*60) * second, OriginDefault},
 		"sqs as declared": {
 			Transport{Type: SQS, VisibilityTimeout: Setting{30 * second, OriginDeclared}}, (30 + 9*60) * second, OriginDeclared,

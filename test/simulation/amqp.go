@@ -15,21 +15,20 @@ const (
 
 func init() {
 	brokersByType[redelivery.AMQP] = func(t redelivery.Transport, _ time.Duration) broker {
-		return amqp{hang: maxHang(t), reject: !t.HandlesRedelivered}
+		return amqp{hang: maxHang(t)}
 	}
 }
 
 // amqp redelivers a message when the worker's connection closes. That is immediate if the worker
 // dies, and delayed if it hangs or is unreachable.
 type amqp struct {
-	hang   time.Duration
-	reject bool
+	hang time.Duration
 	baseBroker
 }
 
 func (q amqp) redelivery(a Adversary) time.Duration { return a.Duration(UntilDisconnect, q.hang) }
 
-func (q amqp) rejectsRedelivered() bool { return q.reject }
+func (amqp) rejectsRedelivered() bool { return true }
 
 // effectiveDelay rounds a delay in milliseconds up to two significant digits.
 func (amqp) effectiveDelay(delay time.Duration) time.Duration {

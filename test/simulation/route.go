@@ -15,6 +15,10 @@ var ErrUndeclared = errors.New("no bound is declared")
 // A Route holds all hops that a message can visit: its transport, the outbox, and the failure
 // transports of both.
 type Route struct {
+	// HandlesRedelivered corresponds to reject_redelivered_messages: false. Messages that RabbitMQ
+	// redelivers then reach the handlers at once. The formula does not know this setting.
+	HandlesRedelivered bool
+
 	entry    *hop // the outbox, if any; otherwise equal to handlers
 	handlers *hop // the transport itself
 }

@@ -173,7 +173,7 @@ func (r *run) outcomes(m message, at time.Duration) []Outcome {
 func (r *run) loseAck(m message, at time.Duration) {
 	m.lostAcks++
 	m.logEvent(at, "its acknowledgement is lost")
-	m.rejected = m.hop.rejectsRedelivered()
+	m.rejected = m.hop.rejectsRedelivered() && !r.route.HandlesRedelivered
 	r.schedule(m, at+m.hop.redelivery(r.adversary), InDowntime)
 }
 

@@ -59,10 +59,6 @@ func TestRun_LatestRedeliveryPerBroker(t *testing.T) {
 			"a worker can die again before it rejects",
 			redelivery.Transport{Type: redelivery.AMQP, LostAcks: redelivery.DeclaredCount(3), Retry: withRetries(1)}, "6h0m1.1s",
 		},
-		{
-			"rabbitmq redelivery is handled if it is not rejected",
-			redelivery.Transport{Type: redelivery.AMQP, HandlesRedelivered: true, Retry: withRetries(0)}, "2h0m0s",
-		},
 		{"sqs defaults to the maximum visibility timeout", redelivery.Transport{Type: redelivery.SQS}, "12h0m10s"},
 		{
 			"sqs delays by no more than 15 minutes",
@@ -85,6 +81,13 @@ func TestRun_LatestRedeliveryPerBroker(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestRun_HandlesRedeliveryThatIsNotRejected(t *testing.T) {
+	orders := withoutSlack(redelivery.Transport{Name: "orders", Type: redelivery.AMQP, Retry: withRetries(0)})
+	route := must.Get(RouteOf("orders", []redelivery.Transport{orders})).Or(t)
+	route.HandlesRedelivered = true
+	must.Equal(t, Run(route, WorstCase{}).Latest(), 2*time.Hour)
 }
 
 // The expected totals follow Symfony's retry strategy and each transport's rounding.

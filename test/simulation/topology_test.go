@@ -87,7 +87,6 @@ func transport(t *rapid.T, name string, kind redelivery.Type) redelivery.Transpo
 		ReplayWindow:         setting(t, "replayWindow", 5*24*time.Hour),
 		MaxHandlerTime:       setting(t, "maxHandlerTime", 2*time.Hour),
 		MaxWorkerHang:        setting(t, "maxWorkerHang", 12*time.Hour),
-		HandlesRedelivered:   rapid.Bool().Draw(t, "handlesRedelivered"),
 		SyncRetry:            rapid.Bool().Draw(t, "syncRetry") && kind == redelivery.Sync,
 		SyncFailureTransport: rapid.Bool().Draw(t, "syncFailureTransport") && kind == redelivery.Sync,
 		Retry:                strategy(t),

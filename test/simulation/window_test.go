@@ -33,9 +33,12 @@ func checkWindow(t *rapid.T, window redelivery.Window, transports []redelivery.T
 	if !window.Bounded {
 		t.Fatalf("%s: the window is unbounded; undeclared: %v", window.Transport, window.Undeclared)
 	}
-	checkResult(t, window, Run(route, WorstCase{}))
-	for i := range uint64(adversaries) {
-		checkResult(t, window, Run(route, NewRandom(seed+i)))
+	for _, handles := range []bool{false, true} {
+		route.HandlesRedelivered = handles
+		checkResult(t, window, Run(route, WorstCase{}))
+		for i := range uint64(adversaries) {
+			checkResult(t, window, Run(route, NewRandom(seed+i)))
+		}
 	}
 }
 
@@ -47,7 +50,7 @@ func checkResult(t *rapid.T, window redelivery.Window, result Result) {
 }
 
 // If all transports share the settings of spec.redelivery, the window must be close to the latest
-// redelivery. withUniformSettings removes the cases that the formula overestimates.
+// redelivery. withUniformSettings and rejectionDelays name the cases that the formula overestimates.
 func TestWindow_IsTight(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		transports := withUniformSettings(topology(t, false))
@@ -56,7 +59,8 @@ func TestWindow_IsTight(t *testing.T) {
 				continue
 			}
 			route := must.Get(RouteOf(window.Transport, transports)).Or(t)
-			result, needed := Run(route, WorstCase{}), window.Duration
+			result := worstOfBothModes(route)
+			needed := window.Duration - rejectionDelays(route)
 			if route.entry != route.handlers {
 				needed -= 2 * route.handlers.handlerTime // A duplicate from the outbox need not wait for the commit.
 			}
@@ -68,6 +72,32 @@ func TestWindow_IsTight(t *testing.T) {
 	})
 }
 
+// worstOfBothModes returns the later of the worst cases with and without Route.HandlesRedelivered.
+func worstOfBothModes(route Route) Result {
+	route.HandlesRedelivered = false
+	rejected := Run(route, WorstCase{})
+	route.HandlesRedelivered = true
+	handled := Run(route, WorstCase{})
+	if rejected.Latest() > handled.Latest() {
+		return rejected
+	}
+	return handled
+}
+
+// rejectionDelays returns by how much the formula overestimates RabbitMQ. For each lost acknowledgement,
+// it adds the first retry delay on top of all retries. But a rejected redelivery uses up one of those
+// retries, and a handled redelivery has no delay.
+func rejectionDelays(route Route) time.Duration {
+	var total time.Duration
+	for _, s := range route.hops() {
+		if !s.opaque && s.rejectsRedelivered() && s.retry.retries > 0 {
+			firstDelay := s.effectiveDelay(s.delayOf(0, 0, WorstCase{}))
+			total += time.Duration(s.lostAcks) * firstDelay
+		}
+	}
+	return total
+}
+
 func withUniformSettings(transports []redelivery.Transport) []redelivery.Transport {
 	first := transports[0]
 	for i := range transports {
@@ -75,7 +105,6 @@ func withUniformSettings(transports []redelivery.Transport) []redelivery.Transpo
 		t.LostAcks, t.MaxDowntime, t.ReplayWindow = first.LostAcks, first.MaxDowntime, first.ReplayWindow
 		t.MaxHandlerTime, t.MaxWorkerHang = first.MaxHandlerTime, first.MaxWorkerHang
 		t.Retry.Service, t.Retry.MaxTotal = "", redelivery.Setting{}
-		t.HandlesRedelivered = true
 		if t.Inbox {
 			t.Window = redelivery.Setting{} // The formula does not control a declared window's length.
 		}

@@ -46,19 +46,19 @@ func TestFormula_MatchesWorstCases(t *testing.T) {
 		"amqp": {withoutSlack(redelivery.Transport{Type: redelivery.AMQP})},
 		"amqp that rounds its delays": {
 			withoutSlack(redelivery.Transport{
-				Type: redelivery.AMQP, HandlesRedelivered: true, Heartbeat: declared(time.Second),
+				Type: redelivery.AMQP, Heartbeat: declared(time.Second),
 				Retry: redelivery.RetryStrategy{Delay: declared(100_001 * time.Millisecond), Jitter: new(redelivery.Ratio(0))},
 			}),
 		},
 		"amqp with heartbeat": {withoutSlack(redelivery.Transport{Type: redelivery.AMQP, Heartbeat: declared(time.Minute)})},
-		"amqp that handles redeliveries": {
+		"amqp, three lost acknowledgements": {
 			withoutSlack(redelivery.Transport{
-				Type: redelivery.AMQP, HandlesRedelivered: true, Heartbeat: declared(30 * time.Second),
+				Type: redelivery.AMQP, Heartbeat: declared(30 * time.Second),
 				LostAcks: redelivery.DeclaredCount(3), Retry: hourly(1),
 			}),
 		},
 		"amqp without retries": {
-			withoutSlack(redelivery.Transport{Type: redelivery.AMQP, HandlesRedelivered: true, Retry: hourly(0)}),
+			withoutSlack(redelivery.Transport{Type: redelivery.AMQP, Retry: hourly(0)}),
 		},
 		"sqs": {withoutSlack(redelivery.Transport{Type: redelivery.SQS})},
 		"sqs, slow handlers": {
@@ -133,7 +133,7 @@ func TestFormula_MatchesWorstCases(t *testing.T) {
 			transports[0].Inbox = true
 			window := redelivery.Require(transports).Windows[0]
 			route := must.Get(RouteOf("orders", transports)).Or(t)
-			result := Run(route, WorstCase{})
+			result := worstOfBothModes(route)
 			latest := result.Latest()
 			t.Logf("window %s, latest redelivery %s after the record: %.3f",
 				window.Duration, latest, float64(window.Duration)/float64(latest))
@@ -143,7 +143,7 @@ func TestFormula_MatchesWorstCases(t *testing.T) {
 			case latest > window.Duration:
 				t.Errorf("the latest redelivery comes %s after the window:\n%s\n%v",
 					latest-window.Duration, result, window.Terms)
-			case float64(window.Duration) > maxWindowRatio*float64(latest):
+			case float64(window.Duration-rejectionDelays(route)) > maxWindowRatio*float64(latest):
 				t.Errorf("the window is more than %.2f times the latest redelivery:\n%s\n%v",
 					maxWindowRatio, result, window.Terms)
 			}
