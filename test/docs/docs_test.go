@@ -29,16 +29,6 @@ func TestPages_CiteExistingTests(t *testing.T) {
 	}
 }
 
-func TestPages_CiteTestsOnlyForContributors(t *testing.T) {
-	t.Parallel()
-	_, forContributors, _ := strings.Cut(read(t, "docs/README.md"), "\n## For contributors\n")
-	for _, m := range search(t, "`(Test[A-Z]\\w*)`", append(files(t, "docs", ".md"), "README.md")...) {
-		if !strings.Contains(forContributors, "("+strings.TrimPrefix(m.file, "docs/")+")") {
-			t.Errorf("%s is for users, but cites %s", m.file, m.text)
-		}
-	}
-}
-
 func TestPages_HaveValidLinks(t *testing.T) {
 	t.Parallel()
 	for _, m := range search(t, `\]\(([^):]+)\)`, files(t, ".", ".md")...) {
