@@ -40,8 +40,9 @@ func TestCommands_RefuseClearTextIfManifestRequiresTLS(t *testing.T) {
 	t.Parallel()
 	url := withoutQuery(newApplication(t))
 	for fields, problem := range map[string]string{
-		"sslMode: verify-full":    "does not offer TLS",
-		"caSecretRef: {name: ca}": "INBOX_DATABASE_CA",
+		"sslMode: verify-full":                       "does not offer TLS",
+		"caSecretRef: {name: ca}":                    "INBOX_DATABASE_CA",
+		"clientCertificateSecretRef: {name: client}": "does not offer TLS",
 	} {
 		path := writeTLSManifest(t, fields, withFailureQueue(inInboxDatabase))
 		for _, commandLine := range []string{"prune -q", "check -o json", "audit", "migrate", "drill -o json"} {
@@ -70,6 +71,15 @@ func TestCommands_ObeyTLSFieldsOfManifest(t *testing.T) {
 		runManifest(t, "prune -q", path, withoutQuery(url)).must(t, exitFailure, "INBOX_DATABASE_CA: it is unset")
 		runManifest(t, "prune -q", path, withoutQuery(url), ca).must(t, exitDone)
 		runManifest(t, "prune -q", path, url).must(t, exitDone)
+	})
+	t.Run("clientCertificateSecretRef needs no variable, and keeps a stricter sslMode", func(t *testing.T) {
+		const certificate = "clientCertificateSecretRef: {name: client}"
+		url := withoutQuery(newURL(t))
+		path := writeTLSManifest(t, certificate, withFailureQueue(inInboxDatabase))
+		runManifest(t, "prune -q", path, url).must(t, exitDone)
+
+		path = writeTLSManifest(t, certificate+", sslMode: verify-full", withFailureQueue(inInboxDatabase))
+		runManifest(t, "prune -q", path, url).must(t, exitFailure, "untrusted CA")
 	})
 	t.Run("the certificate lacks the IP address", func(t *testing.T) {
 		url := strings.Replace(withoutQuery(newURL(t)), "127.0.0.1", "127.0.0.2", 1)

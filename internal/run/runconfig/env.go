@@ -1,6 +1,7 @@
 package runconfig
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"os"
@@ -80,7 +81,7 @@ type EnvConnections struct {
 	dialer   egress.Dialer
 }
 
-// ForCLI returns the connections of a command. They obey the sslMode and caSecretRef of declared, which is
+// ForCLI returns the connections of a command. They obey the TLS fields of declared, which is
 // the zero value without a manifest. The URLs are the user's own, so they may name local files.
 func (e Env) ForCLI(declared v1alpha1.DatabaseSpec) EnvConnections {
 	return EnvConnections{env: e, declared: declared, dialer: egress.Dialer{Policy: &egress.Policy{LocalFiles: true}}}
@@ -137,6 +138,10 @@ func (c EnvConnections) resolver() credentials.Resolver {
 	}
 	spec.SSLMode = c.declared.SSLMode
 	spec.CASecretRef, spec.ClientCertificateSecretRef = c.env.certificates(DatabasePrefix, c.declared.CASecretRef != nil)
+	if c.declared.ClientCertificateSecretRef != nil && spec.ClientCertificateSecretRef == nil {
+		// The variables are optional, because the URL can name the certificate. The field still implies TLS.
+		spec.SSLMode = cmp.Or(spec.SSLMode, "require")
+	}
 	return credentials.Resolver{
 		Spec: spec, Read: c.env.read, Describe: describeVariable, DatabaseVariables: tlsVariables(DatabasePrefix),
 		Dialer: c.dialer, Now: time.Now(),
