@@ -125,3 +125,21 @@ func TestCommands_ObeyTLSFieldsOfManifest(t *testing.T) {
 		})
 	}
 }
+
+func TestPrune_RefusesClearTextRedisIfQueueHasCA(t *testing.T) {
+	t.Parallel()
+	const spec = `transports: [{name: orders, type: doctrine, failureTransport: failed},
+		{name: mails, type: doctrine, failureTransport: parked}, {name: failed, type: doctrine, inbox: false},
+		{name: parked, type: redis, inbox: false,
+		 queue: {name: failed, secretRef: {name: parked}, caSecretRef: {name: ca}}}], `
+	broker := brokers.RunRedis(t)
+	seedStream(t, broker.Client())
+	for name, ca := range map[string]string{"with the CA": string(certificates.New(t).PEM), "without the CA": ""} {
+		t.Run(name, func(t *testing.T) {
+			url := newApplication(t)
+			run := pruneWith(t, url, spec, "INBOX_QUEUE_PARKED_URL="+broker.URL(), "INBOX_QUEUE_PARKED_CA="+ca)
+			run.must(t, exitFailure, "INBOX_QUEUE_PARKED_URL", "rediss://")
+			mustHaveRecords(t, url, 1000, 1) // The other queue is still scanned.
+		})
+	}
+}

@@ -205,6 +205,9 @@ func (r Resolver) connectQueue(queue Queue) (queuescan.Target, error) {
 		if urlErr != nil {
 			return target, r.wrap(secret.name, urlErr)
 		}
+		if spec.CASecretRef != nil && !target.UsesRedisTLS() {
+			return target, r.wrap(secret.name, invalid("the queue has a CA, but its URL does not enable TLS: use rediss://"))
+		}
 		target.Access, err = r.access(spec.CASecretRef, spec.ClientCertificateSecretRef, target.VerifiesRedisServer())
 		target.TLSNames = r.queueTLSNames()
 		target.SentinelUsername = values[KeySentinelUsername]

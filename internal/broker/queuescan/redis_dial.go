@@ -28,7 +28,7 @@ func (t Target) dialRedis(ctx context.Context, _, address string) (net.Conn, err
 	if err != nil {
 		return nil, err
 	}
-	if network == "tcp" && t.usesRedisTLS() {
+	if network == "tcp" && t.UsesRedisTLS() {
 		host, _, _ := net.SplitHostPort(address) // Dial has checked the address
 		encrypted := tls.Client(conn, t.redisTLSConfig(host))
 		if err = encrypted.HandshakeContext(ctx); err != nil {
@@ -40,8 +40,8 @@ func (t Target) dialRedis(ctx context.Context, _, address string) (net.Conn, err
 	return newRESPConn(conn, t.largestReply), nil
 }
 
-// usesRedisTLS follows Symfony, where the scheme or any ssl[...] option enables TLS.
-func (t Target) usesRedisTLS() bool {
+// UsesRedisTLS reports whether the DSN enables TLS. As in Symfony, the scheme or any ssl[...] option does.
+func (t Target) UsesRedisTLS() bool {
 	hasTLSScheme := t.dsn.Scheme == "rediss" || t.dsn.Scheme == "valkeys"
 	hasTLSOption := dsn.IsTrue(t.dsn.Option("tls")) || len(t.subOptions("ssl")) > 0
 	return hasTLSScheme || hasTLSOption
@@ -49,7 +49,7 @@ func (t Target) usesRedisTLS() bool {
 
 // VerifiesRedisServer reports whether the DSN authenticates the server without a CA bundle.
 func (t Target) VerifiesRedisServer() bool {
-	return t.usesRedisTLS() && t.hasTLSCheck("verify_peer") && t.hasTLSCheck("verify_peer_name")
+	return t.UsesRedisTLS() && t.hasTLSCheck("verify_peer") && t.hasTLSCheck("verify_peer_name")
 }
 
 func (t Target) hasTLSCheck(option string) bool {
