@@ -97,8 +97,8 @@ func foreignPurge(in *inputs, purges purges) *v1alpha1.Warning {
 	message := fmt.Sprintf("Records of transport %q in table %s should last %s, "+
 		"but Symfony or another client deleted some after %s or less. "+
 		"%s Check that inbox.retention on every worker matches spec.retention.applicationPeriod, and that no cleanup job "+
-		"deletes from the table. The warning ends once records reach an age of %s.",
+		"deletes from the table. The warning ends %s after the last early deletion, or sooner if records reach an age of %s.",
 		transport, tableName(in), display.Duration(in.ages.lifetime), display.Duration(purge.Age.Duration), risk,
-		display.Duration(recoveryAge(in, purge).Round(time.Minute)))
+		display.Duration(forgetPurgeAfter), display.Duration(recoveryAge(in, purge).Round(time.Minute)))
 	return &v1alpha1.Warning{Reason: v1alpha1.ReasonForeignPurge, Critical: critical, Message: message}
 }

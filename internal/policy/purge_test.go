@@ -21,7 +21,7 @@ func purgedAfterWeek(t *testing.T) *world {
 func TestForeignPurge_NamesTransportBesideQuietOne(t *testing.T) {
 	w := purgedAfterWeek(t)
 	w.mustWarn("ForeignPurge", `transport "orders"`, "should last 364d18h", "after 7d or less",
-		"spec.retention.applicationPeriod", "ends once records reach an age of 8d18h.")
+		"spec.retention.applicationPeriod", "sooner if records reach an age of 8d18h.")
 	must.Equal(t, w.Status.Transports[0].ForeignPurge.Age.Duration, week)
 	must.Equal(t, w.Status.Transports[1].ForeignPurge, nil)
 }
@@ -76,6 +76,12 @@ func TestForeignPurge_EndsEightDaysAfterItWasLastSeen(t *testing.T) {
 	w.advance(time.Hour).deleteOlder("orders", week).step() // It is seen again.
 	w.advance(8 * day).mustWarn("ForeignPurge")
 	w.advance(time.Second).mustWarn("")
+}
+
+func TestForeignPurge_EndsWhenItsMessageSays(t *testing.T) {
+	w := newWorld(t, twoTransports+year).record("orders", 200*day, 29*day, time.Hour).step()
+	w.deleteOlder("orders", 30*day).step().mustWarn("ForeignPurge", "ends 8d after the last early deletion")
+	w.advance(8*day + time.Second).mustWarn("")
 }
 
 func TestForeignPurge_EndsWhenSpecAccountsForIt(t *testing.T) {
