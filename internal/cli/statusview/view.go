@@ -234,7 +234,7 @@ func (v *view) conditions(all []metav1.Condition, warnings []v1alpha1.Warning) {
 		v.coloredRow(display.OneLine(c.Type), v.State(&c), display.OneLine(c.Reason))
 	}
 	if !v.Wide {
-		all = policy.Concerns(all)
+		all = append(connectionToCheck(all, warnings), policy.Concerns(all)...)
 	}
 	for _, c := range all {
 		if c.Type != v1alpha1.ConditionRecordsProtected || len(warnings) == 0 { // It repeats the first warning.
@@ -246,6 +246,16 @@ func (v *view) conditions(all []metav1.Condition, warnings []v1alpha1.Warning) {
 		v.row()
 		v.coloredRow(Warning(&warnings[i], v.Now, v.Palette))
 	}
+}
+
+// connectionToCheck returns a healthy DatabaseReachable after a loss, because a wrong database looks like a
+// loss. The condition's message names the host and the database.
+func connectionToCheck(all []metav1.Condition, warnings []v1alpha1.Warning) []metav1.Condition {
+	lost := slices.ContainsFunc(warnings, func(w v1alpha1.Warning) bool { return w.Reason == v1alpha1.ReasonRecordsLost })
+	if !lost || !meta.IsStatusConditionTrue(all, v1alpha1.ConditionDatabaseReachable) {
+		return nil
+	}
+	return []metav1.Condition{*meta.FindStatusCondition(all, v1alpha1.ConditionDatabaseReachable)}
 }
 
 // Warning formats a warning as one line.

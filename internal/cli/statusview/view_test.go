@@ -59,6 +59,28 @@ func TestShow_PrintsEachWarningOnce(t *testing.T) {
 	compare(t, "warnings", Show(inbox, Options{Now: now}))
 }
 
+func TestShow_NamesDatabaseOnceAfterLoss(t *testing.T) {
+	const connection = "db:5432/staging as app"
+	for name, test := range map[string]struct {
+		warning   string
+		reachable metav1.ConditionStatus
+		wide      bool
+		want      int
+	}{
+		"loss":              {v1alpha1.ReasonRecordsLost, metav1.ConditionTrue, false, 1},
+		"loss, wide":        {v1alpha1.ReasonRecordsLost, metav1.ConditionTrue, true, 1},
+		"loss, unreachable": {v1alpha1.ReasonRecordsLost, metav1.ConditionFalse, false, 1},
+		"another warning":   {v1alpha1.ReasonUnreadableMessages, metav1.ConditionTrue, false, 0},
+	} {
+		inbox := read(t)
+		inbox.Status.Warnings = []v1alpha1.Warning{{Reason: test.warning}}
+		meta.SetStatusCondition(&inbox.Status.Conditions, metav1.Condition{
+			Type: v1alpha1.ConditionDatabaseReachable, Status: test.reachable, Message: connection,
+		})
+		must.Equal(t, strings.Count(Show(inbox, Options{Now: now, Wide: test.wide}), connection), test.want, name)
+	}
+}
+
 func TestShow_GivesAgeOfLastRecordFromOneHour(t *testing.T) {
 	for age, want := range map[time.Duration]string{
 		-time.Minute:            "within 1h",
