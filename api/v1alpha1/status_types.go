@@ -65,6 +65,7 @@ type LossStatus struct {
 	TableDropped bool `json:"tableDropped,omitempty"`
 	// earlierFoundAt is the foundAt of a loss that had not ended when the table was dropped. A restore of
 	// the table does not bring those records back, so that loss then applies again.
+	// The operator keeps this field for its own use, and clients must not rely on it.
 	// +optional
 	EarlierFoundAt *metav1.Time `json:"earlierFoundAt,omitempty"`
 }
@@ -100,15 +101,18 @@ type TransportStatus struct {
 	LastRecord *metav1.Time `json:"lastRecord,omitempty"`
 	// oldest is the oldest record of a covered transport. If it is deleted before its time while recent
 	// remains, the operator reports ForeignPurge.
+	// The operator keeps this field for its own use, and clients must not rely on it.
 	// +optional
 	Oldest *Record `json:"oldest,omitempty"`
 	// needed is a record of a covered transport that is nearly as old as the required retention, or else the
 	// next younger one. If it is deleted before that age, the operator reports RecordsLost, unless a critical
 	// ForeignPurge explains it.
+	// The operator keeps this field for its own use, and clients must not rely on it.
 	// +optional
 	Needed *Record `json:"needed,omitempty"`
 	// recent is the newest record of a covered transport that is at least ten minutes old. If it is
 	// deleted before its time, the operator reports RecordsLost.
+	// The operator keeps this field for its own use, and clients must not rely on it.
 	// +optional
 	Recent *Record `json:"recent,omitempty"`
 	// foreignPurge is set while another client deletes the transport's records before their time.

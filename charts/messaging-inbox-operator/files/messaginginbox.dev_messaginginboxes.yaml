@@ -1426,6 +1426,7 @@ spec:
                     description: |-
                       earlierFoundAt is the foundAt of a loss that had not ended when the table was dropped. A restore of
                       the table does not bring those records back, so that loss then applies again.
+                      The operator keeps this field for its own use, and clients must not rely on it.
                     format: date-time
                     type: string
                   foundAt:
@@ -1839,6 +1840,7 @@ spec:
                         needed is a record of a covered transport that is nearly as old as the required retention, or else the
                         next younger one. If it is deleted before that age, the operator reports RecordsLost, unless a critical
                         ForeignPurge explains it.
+                        The operator keeps this field for its own use, and clients must not rely on it.
                       properties:
                         handledAt:
                           description: handledAt is when the record was written or
@@ -1859,6 +1861,7 @@ spec:
                       description: |-
                         oldest is the oldest record of a covered transport. If it is deleted before its time while recent
                         remains, the operator reports ForeignPurge.
+                        The operator keeps this field for its own use, and clients must not rely on it.
                       properties:
                         handledAt:
                           description: handledAt is when the record was written or
@@ -1879,6 +1882,7 @@ spec:
                       description: |-
                         recent is the newest record of a covered transport that is at least ten minutes old. If it is
                         deleted before its time, the operator reports RecordsLost.
+                        The operator keeps this field for its own use, and clients must not rely on it.
                       properties:
                         handledAt:
                           description: handledAt is when the record was written or
