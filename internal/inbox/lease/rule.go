@@ -1,5 +1,8 @@
 // Package lease decides which records a run may delete. It does no I/O; see package leasetable.
 //
+// The lease row is a retention lease: it keeps records until it expires. It locks nothing, and is not a
+// Kubernetes Lease.
+//
 // A scan renews the records of the messages that it sees, but it cannot see a message that is on a trip
 // through a broker or a worker. A mark is a scan that starts at least one spacing after the previous mark
 // ended. The spacing is longer than a trip, so one trip hides a message from at most one mark.
