@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -85,7 +84,7 @@ func firewallRules(t *testing.T) []string {
 	t.Helper()
 	var found []string
 	for _, binary := range []string{"iptables-save", "ip6tables-save"} {
-		rules, err := exec.Command(binary).Output()
+		rules, err := asRoot(t, binary).Output()
 		if err != nil {
 			t.Fatalf("%s: %v", binary, err)
 		}

@@ -57,14 +57,14 @@ func TestUpAndDown_AreIdempotent(t *testing.T) {
 	c := newCluster(t)
 	c.up()
 	before := c.processes()
-	if _, stderr := c.run("up"); stderr != "the cluster is already running" {
+	if _, stderr := c.run("up"); !strings.Contains(stderr, "the cluster is already running") {
 		t.Errorf("the second up says %q", stderr)
 	}
 	if after := c.processes(); fmt.Sprint(after) != fmt.Sprint(before) {
 		t.Errorf("the second up changed the processes from %v to %v", before, after)
 	}
 	c.run("down")
-	if _, stderr := c.run("down"); !strings.HasPrefix(stderr, "there is no cluster in") {
+	if _, stderr := c.run("down"); !strings.Contains(stderr, "there is no cluster in") {
 		t.Errorf("the second down says %q", stderr)
 	}
 	for _, command := range []string{"status", "kubeconfig", "gateway"} {

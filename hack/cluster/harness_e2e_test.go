@@ -15,7 +15,19 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/messaginginbox/operator/hack/cluster/elevate"
 )
+
+// asRoot returns a command that runs as root, with sudo if necessary.
+func asRoot(t *testing.T, arguments ...string) *exec.Cmd {
+	if !elevate.Root() {
+		arguments = append([]string{"sudo", "--"}, arguments...)
+	}
+	cmd := exec.Command(arguments[0], arguments[1:]...)
+	cmd.Stderr = t.Output()
+	return cmd
+}
 
 // cluster drives the built command against a state directory of its own.
 type cluster struct {
@@ -150,11 +162,8 @@ func (c *cluster) checkReport() {
 
 func (c *cluster) kill(pid int) {
 	c.t.Helper()
-	found, err := os.FindProcess(pid)
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	if err := found.Kill(); err != nil {
+	// A minimal system has kill only as a shell builtin.
+	if err := asRoot(c.t, "sh", "-c", "kill -9 "+strconv.Itoa(pid)).Run(); err != nil {
 		c.t.Fatal(err)
 	}
 }
