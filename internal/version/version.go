@@ -9,7 +9,7 @@ import (
 
 // Set at build time with -ldflags -X.
 var (
-	version  = "dev"
+	version  = ""
 	revision = ""
 )
 
@@ -27,7 +27,27 @@ type Build struct {
 
 // Of returns this build.
 func Of() Build {
-	return Build{Version: version, Revision: Revision(), GoVersion: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH}
+	var module string
+	if build, found := debug.ReadBuildInfo(); found {
+		module = build.Main.Version
+	}
+	return Build{
+		Version:   selectVersion(version, module),
+		Revision:  Revision(),
+		GoVersion: runtime.Version(),
+		Platform:  runtime.GOOS + "/" + runtime.GOARCH,
+	}
+}
+
+// selectVersion falls back to the module's version, because "go install" does not stamp the binary.
+func selectVersion(stamped, module string) string {
+	if stamped != "" {
+		return stamped
+	}
+	if module == "" || module == "(devel)" {
+		return "dev"
+	}
+	return module
 }
 
 // String is the version with the revision, the Go version and the platform.
