@@ -34,6 +34,7 @@ jobs:
         - {name: node, targets: dependencies test-node}
         - {name: e2e, targets: dependencies test-e2e}
         # Only on GitHub.
+        - {name: docker, targets: docker-image}
         - {name: flux, targets: test-gitops}
         - {name: kind, targets: dependencies test-e2e, context: kind-kind}
     steps:
