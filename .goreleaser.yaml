@@ -9,6 +9,7 @@ snapshot:
 
 builds:
 - main: ./cmd/inbox
+  # hack/release/licenses.go lists the same targets.
   targets: [linux_amd64, linux_arm64, darwin_amd64, darwin_arm64, windows_amd64]
   env: [CGO_ENABLED=0]
   flags: [-trimpath, -buildvcs=false]
@@ -20,6 +21,9 @@ archives:
   builds_info: {owner: root, group: root, mode: 0755}
   files:
   - src: LICENSE
+    info: {owner: root, group: root, mode: 0644, mtime: "{{ .Env.COMMIT_DATE }}"}
+  - src: dist/LICENSES.txt
+    strip_parent: true
     info: {owner: root, group: root, mode: 0644, mtime: "{{ .Env.COMMIT_DATE }}"}
 
 checksum:

@@ -66,9 +66,14 @@ func (r release) imageIndex(architectures []string) (v1.ImageIndex, error) {
 		if err != nil {
 			return nil, err
 		}
+		licenses, err := r.licenses(".", "linux_"+arch)
+		if err != nil {
+			return nil, err
+		}
 		config := v1.ConfigFile{Architecture: arch, Created: v1.Time{Time: r.created}, Config: v1.Config{Labels: r.labels()}}
 		img, err := image.Build(config, "/inbox",
 			image.File{Path: "/inbox", Mode: 0o755, Content: binary},
+			image.File{Path: "/LICENSES.txt", Mode: 0o644, Content: licenses},
 			image.File{Path: "/etc/ssl/certs/ca-certificates.crt", Mode: 0o644, Content: caBundle()})
 		if err != nil {
 			return nil, fmt.Errorf("building the %s image: %w", arch, err)

@@ -1,5 +1,5 @@
 // Command release builds the release files that GoReleaser does not: the container image, the Helm
-// chart and the release notes. The Makefile runs it.
+// chart, the release notes and the CLI's license texts. The Makefile runs it.
 package main
 
 import (
@@ -30,7 +30,7 @@ func main() {
 
 func run(args []string) error {
 	if len(args) == 0 {
-		return errors.New("usage: release image|chart|notes [flags] [ARCHITECTURE...]")
+		return errors.New("usage: release image|chart|notes|licenses [flags] [ARCHITECTURE...]")
 	}
 	r := release{root: "../.."}
 	flags := flag.NewFlagSet(args[0], flag.ContinueOnError)
@@ -54,6 +54,8 @@ func run(args []string) error {
 		content, err = r.chart()
 	case "notes":
 		content, err = r.notes()
+	case "licenses":
+		content, err = r.licenses("./cmd/inbox", cliPlatforms...)
 	default:
 		err = fmt.Errorf("unknown command %q", args[0])
 	}

@@ -44,6 +44,24 @@ const testChangelog = `# Changelog
 
 var testArchitectures = []string{"amd64", "arm64"}
 
+// testSources is a command with one dependency, whose package "console" only Windows links.
+var testSources = fstest.MapFS{
+	"go.mod": {Data: []byte(`module example.org/app
+		go 1.26.0
+		require example.org/lib v0.0.0
+		replace example.org/lib => ./lib`)},
+	"LICENSE":                  {Data: []byte("our license")},
+	"main.go":                  {Data: []byte(`package main; import (_ "errors"; _ "example.org/lib/fork/list")`)},
+	"main_windows.go":          {Data: []byte(`package main; import _ "example.org/lib/console"`)},
+	"lib/go.mod":               {Data: []byte("module example.org/lib")},
+	"lib/LICENSE.txt":          {Data: []byte("library's license")},
+	"lib/NOTICE":               {Data: []byte("library's notice")},
+	"lib/fork/LICENSE":         {Data: []byte("fork's license")},
+	"lib/fork/list/license.go": {Data: []byte("package list")},
+	"lib/console/COPYING":      {Data: []byte("console's license")},
+	"lib/console/console.go":   {Data: []byte("package console")},
+}
+
 // newRelease returns a release of the real chart with placeholder binaries.
 func newRelease(t *testing.T) release {
 	t.Helper()
@@ -53,6 +71,7 @@ func newRelease(t *testing.T) release {
 		"bin/image/amd64/inbox": {Data: []byte("amd64")},
 		"bin/image/arm64/inbox": {Data: []byte("arm64")},
 	}))
+	check(t, os.CopyFS(root, testSources))
 	check(t, os.CopyFS(filepath.Join(root, "charts"), os.DirFS("../../charts")))
 	return release{root: root, version: "v0.2.0", image: "example.org:5000/inbox:v0.2.0", created: time.Unix(1700000000, 0)}
 }
@@ -125,8 +144,9 @@ func TestImage_ArchivesAndPushesEveryArchitecture(t *testing.T) {
 		files := untar(t, mutate.Extract(img))
 		contains(t, files["inbox"], arch)
 		contains(t, files["etc/ssl/certs/ca-certificates.crt"], "BEGIN CERTIFICATE")
-		if len(files) != 2 {
-			t.Errorf("%s: got %d files, want only the binary and the CA bundle", arch, len(files))
+		contains(t, files["LICENSES.txt"], "our license", "library's license")
+		if len(files) != 3 {
+			t.Errorf("%s: got %d files, want only the binary, the CA bundle and the licenses", arch, len(files))
 		}
 	}
 }
@@ -141,6 +161,31 @@ func TestImage_LabelsMatchDockerfile(t *testing.T) {
 	}
 	if want := (release{version: "$VERSION", revision: "$REVISION"}).labels(); !maps.Equal(got, want) {
 		t.Errorf("Dockerfile labels = %v, want %v", got, want)
+	}
+}
+
+func TestLicenses_CoverOnlyLinkedCode(t *testing.T) {
+	r := newRelease(t)
+	linux, err := r.licenses(".", "linux_amd64")
+	check(t, err)
+	contains(t, string(linux), "The Go Authors", "our license", "library's license", "library's notice", "fork's license")
+	for _, unwanted := range []string{"console's license", "package list"} {
+		if strings.Contains(string(linux), unwanted) {
+			t.Errorf("found %q in:\n%s", unwanted, linux)
+		}
+	}
+
+	all, err := r.licenses(".", cliPlatforms...)
+	check(t, err)
+	contains(t, string(all), "console's license")
+}
+
+func TestLicenses_RejectPackageWithoutLicense(t *testing.T) {
+	r := newRelease(t)
+	check(t, os.Remove(filepath.Join(r.root, "LICENSE")))
+	_, err := r.licenses(".", "linux_amd64")
+	if err == nil || !strings.Contains(err.Error(), "example.org/app has no license file") {
+		t.Errorf("got error %v", err)
 	}
 }
 

@@ -4,6 +4,8 @@ package chart
 
 import (
 	"context"
+	"debug/buildinfo"
+	"encoding/json"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -54,9 +56,69 @@ func TestRelease_CLIMatchesChecksumsAndKrew(t *testing.T) {
 	krew := string(must.Get(os.ReadFile(releaseDir + "krew.yaml")).Or(t))
 	must.Contain(t, krew, "version: "+version, "/"+version+"/"+archive, strings.Fields(run("sha256sum", archive))[0])
 
-	dir := t.TempDir()
-	run("tar", "-xzf", archive, "-C", dir)
+	dir := extract(t, releaseDir+archive)
 	must.Contain(t, run(filepath.Join(dir, "inbox"), "version"), version)
+}
+
+func TestRelease_ArchivesContainLicenses(t *testing.T) {
+	archives := must.Get(filepath.Glob(releaseDir + "inbox_*.tar.gz")).Or(t)
+	if len(archives) == 0 {
+		t.Fatal("found no archive in dist/release: run make release first")
+	}
+	for _, archive := range archives {
+		requireLicenses(t, archive)
+	}
+}
+
+func TestRelease_ImageContainsLicenses(t *testing.T) {
+	image := extract(t, releaseDir+"image.tar")
+	layers := 0
+	for _, blob := range must.Get(filepath.Glob(image + "/blobs/sha256/*")).Or(t) {
+		// Each architecture has one layer, and the other blobs are JSON.
+		if !json.Valid(must.Get(os.ReadFile(blob)).Or(t)) {
+			layers++
+			requireLicenses(t, blob)
+		}
+	}
+	if layers == 0 {
+		t.Fatal("found no layer in the image")
+	}
+}
+
+// requireLicenses checks that a tar archive has the licenses of Go, of this project and of each
+// module in the archive's binary.
+func requireLicenses(t *testing.T, archive string) {
+	t.Helper()
+	dir := extract(t, archive)
+	binaries := must.Get(filepath.Glob(dir + "/inbox*")).Or(t) // inbox.exe on Windows
+	must.Equal(t, len(binaries), 1, archive)
+	build := must.Get(buildinfo.ReadFile(binaries[0])).Or(t)
+
+	ours := must.Get(os.ReadFile("../../LICENSE")).Or(t)
+	wanted := []string{
+		"==> Go <==\n\nCopyright 2009 The Go Authors.",
+		"==> " + build.Main.Path + "/LICENSE <==\n\n" + string(ours),
+		"/NOTICE <==",
+	}
+	for _, module := range build.Deps {
+		wanted = append(wanted, "==> "+module.Path+"/")
+	}
+	texts := string(must.Get(os.ReadFile(dir + "/LICENSES.txt")).Or(t))
+	for _, want := range wanted {
+		if !strings.Contains(texts, want) {
+			t.Errorf("LICENSES.txt in %s lacks %.100q", archive, want)
+		}
+	}
+}
+
+// extract unpacks a tar archive and returns the new directory.
+func extract(t *testing.T, archive string) string {
+	t.Helper()
+	dir := t.TempDir()
+	command := exec.Command("tar", "-xf", archive, "-C", dir)
+	command.Stderr = t.Output()
+	must.Succeed(t, command.Run())
+	return dir
 }
 
 func TestRelease_InstallsAndPrunes(t *testing.T) {
