@@ -51,11 +51,13 @@ CHART_COPIES = config/rbac/own_namespace_role.yaml config/rbac/aggregated/viewer
 	config/components/job-admission/policy.yaml config/prometheus/alerts.yaml
 
 # generate_into writes the generated files below a directory. The API comes first, because the
-# controllers may not compile without its deepcopy code.
+# controllers may not compile without its deepcopy code. The CRD's file name omits the API group, so
+# that replacing text is enough to rename the group.
 GENERATED     = api/v1alpha1/zz_generated.deepcopy.go config/crd/bases config/rbac/role.yaml $(CHART)/files \
 	docs/reference/{api,inbox,inbox-operator,lint}.md
 generate_into = $(CONTROLLER_GEN) object crd paths=./api/... \
 		output:object:dir=$(1)/api/v1alpha1 output:crd:dir=$(1)/config/crd/bases && \
+	mv $(1)/config/crd/bases/*_messaginginboxes.yaml $(1)/config/crd/bases/messaginginboxes.yaml && \
 	$(CONTROLLER_GEN) rbac:roleName=manager paths=./controllers/... output:rbac:dir=$(1)/config/rbac && \
 	mkdir -p $(1)/$(CHART)/files && cp $(1)/config/crd/bases/*.yaml $(1)/config/rbac/role.yaml $(CHART_COPIES) $(1)/$(CHART)/files && \
 	env -u WATCH_NAMESPACE go run ./hack/reference $(1)/docs/reference

@@ -9,5 +9,5 @@ import (
 // Definition is the CustomResourceDefinition of MessagingInbox as YAML, generated
 // from the markers in api/v1alpha1. It must not be changed.
 //
-//go:embed bases/messaginginbox.dev_messaginginboxes.yaml
+//go:embed bases/messaginginboxes.yaml
 var Definition []byte

@@ -1,4 +1,4 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
-- bases/messaginginbox.dev_messaginginboxes.yaml
+- bases/messaginginboxes.yaml

@@ -23,7 +23,7 @@ var defaultColumn = regexp.MustCompile(`jsonPath: (.+)\n +name: (.+)\n +type: (.
 // kubectlGet returns the output of kubectl get inbox, and its cells by header.
 func kubectlGet(t *testing.T, w *world) (output string, cells map[string]string) {
 	t.Helper()
-	crd := must.Get(os.ReadFile("../../config/crd/bases/messaginginbox.dev_messaginginboxes.yaml")).Or(t)
+	crd := must.Get(os.ReadFile("../../config/crd/bases/messaginginboxes.yaml")).Or(t)
 	var object any
 	must.Succeed(t, json.Unmarshal(must.Get(json.Marshal(w.inbox)).Or(t), &object))
 

@@ -51,7 +51,7 @@ func previousChart(t *testing.T) string {
 	const next = "\n              database:\n"
 	dir := t.TempDir()
 	must.Succeed(t, os.CopyFS(dir, os.DirFS(chartDir)))
-	file := filepath.Join(dir, "files", "messaginginbox.dev_messaginginboxes.yaml")
+	file := filepath.Join(dir, "files", "messaginginboxes.yaml")
 	current := must.Get(os.ReadFile(file)).Or(t)
 	previous := bytes.Replace(current, []byte(next), []byte("\n              olderField: {type: string}"+next), 1)
 	must.Succeed(t, os.WriteFile(file, previous, 0o600))

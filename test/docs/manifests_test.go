@@ -9,7 +9,7 @@ import (
 )
 
 // manifestBlock matches a YAML block that is a complete MessagingInbox, after any comment lines.
-const manifestBlock = "```yaml\n((?:#.*\n)*apiVersion: messaginginbox(?s:.*?))```"
+const manifestBlock = "```yaml\n((?:#.*\n)*apiVersion: messaginginbox.dev/(?s:.*?))```"
 
 const (
 	databaseGuide = "docs/guides/database.md"

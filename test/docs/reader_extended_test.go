@@ -70,7 +70,7 @@ func (r *reader) do(t *testing.T, b block) {
 	case "dockerfile":
 		r.dockerfile = b.text
 	default:
-		if isImported := strings.HasPrefix(b.text, "apiVersion: messaginginbox"); isImported {
+		if isImported := strings.HasPrefix(b.text, "apiVersion: messaginginbox.dev/"); isImported {
 			r.terminal.run(t, command{"cat inbox.yaml", b.text})
 			return
 		}

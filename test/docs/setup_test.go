@@ -30,7 +30,7 @@ func preparedApplication(t *testing.T) string {
 	must.Succeed(t, os.CopyFS(dir, os.DirFS("testdata/application")))
 	for name, pattern := range map[string]string{
 		"config/packages/messenger.yaml": "(?s)```yaml\n# config/packages/messenger.yaml\n(framework:.*?)```",
-		"inbox.yaml":                     "(?s)```yaml\n(apiVersion: messaginginbox.*?)```",
+		"inbox.yaml":                     "(?s)```yaml\n(apiVersion: messaginginbox.dev/.*?)```",
 	} {
 		content := search(t, pattern, prepareGuide)[0].text
 		must.Succeed(t, os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600))

@@ -32,7 +32,7 @@ func TestCronJob_RunsAsDocumented(t *testing.T) {
 	must.Succeed(t, env.PutSecret(t.Context(), app.namespace, "database", "DATABASE_URL", app.serviceURL))
 
 	file := filepath.Join(t.TempDir(), "inbox.yaml")
-	must.Succeed(t, os.WriteFile(file, []byte(codeBlock(t, prepareGuide, "apiVersion: messaginginbox")), 0o600))
+	must.Succeed(t, os.WriteFile(file, []byte(codeBlock(t, prepareGuide, "apiVersion: messaginginbox.dev/")), 0o600))
 	create := strings.Fields(strings.Replace(codeBlock(t, cronGuide, "kubectl create"), "inbox.yaml", file, 1))
 	kubectl(t, append([]string{"-n", app.namespace}, create[1:]...)...)
 	image := kubectl(t, "-n", environment.Namespace, "get", "deployment/messaging-inbox-manager",
