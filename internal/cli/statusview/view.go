@@ -248,11 +248,13 @@ func (v *view) conditions(all []metav1.Condition, warnings []v1alpha1.Warning) {
 	}
 }
 
-// connectionToCheck returns a healthy DatabaseReachable after a loss, because a wrong database looks like a
-// loss. The condition's message names the host and the database.
+// connectionToCheck returns DatabaseReachable if the Secret may name the wrong database, because its message
+// has the host and the database. A wrong database looks like a loss or a missing table. If the condition is
+// not True, it returns nil, because policy.Concerns then includes it.
 func connectionToCheck(all []metav1.Condition, warnings []v1alpha1.Warning) []metav1.Condition {
 	lost := slices.ContainsFunc(warnings, func(w v1alpha1.Warning) bool { return w.Reason == v1alpha1.ReasonRecordsLost })
-	if !lost || !meta.IsStatusConditionTrue(all, v1alpha1.ConditionDatabaseReachable) {
+	mayBeWrong := lost || meta.IsStatusConditionFalse(all, v1alpha1.ConditionSchemaReady)
+	if !mayBeWrong || !meta.IsStatusConditionTrue(all, v1alpha1.ConditionDatabaseReachable) {
 		return nil
 	}
 	return []metav1.Condition{*meta.FindStatusCondition(all, v1alpha1.ConditionDatabaseReachable)}

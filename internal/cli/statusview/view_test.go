@@ -81,6 +81,17 @@ func TestShow_NamesDatabaseOnceAfterLoss(t *testing.T) {
 	}
 }
 
+// On a first installation, no record can be lost.
+func TestShow_NamesDatabaseIfSchemaIsNotReady(t *testing.T) {
+	const connection = "db:5432/staging as app"
+	inbox := read(t)
+	meta.SetStatusCondition(&inbox.Status.Conditions, metav1.Condition{
+		Type: v1alpha1.ConditionDatabaseReachable, Status: metav1.ConditionTrue, Message: connection,
+	})
+	meta.SetStatusCondition(&inbox.Status.Conditions, metav1.Condition{Type: v1alpha1.ConditionSchemaReady, Status: metav1.ConditionFalse})
+	must.Contain(t, Show(inbox, Options{Now: now}), connection)
+}
+
 func TestShow_GivesAgeOfLastRecordFromOneHour(t *testing.T) {
 	for age, want := range map[time.Duration]string{
 		-time.Minute:            "within 1h",
