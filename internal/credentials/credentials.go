@@ -206,7 +206,8 @@ func (r Resolver) connectQueue(queue Queue) (queuescan.Target, error) {
 			return target, r.wrap(secret.name, urlErr)
 		}
 		if spec.CASecretRef != nil && !target.UsesRedisTLS() {
-			return target, r.wrap(secret.name, invalid("the queue has a CA, but its URL does not enable TLS: use rediss://"))
+			return target, r.wrap(secret.name, invalid("the queue has a CA, but its URL does not enable TLS: "+
+				"use rediss://, or remove the CA if the server has no TLS"))
 		}
 		target.Access, err = r.access(spec.CASecretRef, spec.ClientCertificateSecretRef, target.VerifiesRedisServer())
 		target.TLSNames = r.queueTLSNames()
