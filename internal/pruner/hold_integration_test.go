@@ -74,6 +74,18 @@ func TestPrune_MentionsHoldOnlyIfItWithholdsExpiredRecord(t *testing.T) {
 	}
 }
 
+func TestPrune_FindsWithheldRecordInAnyCoveredTransport(t *testing.T) {
+	t.Parallel()
+	i, o := newApplication(t)
+	o.Transports = []string{"mails", "orders", "reports"}
+	i.exec(`TRUNCATE messenger_inbox; INSERT INTO messenger_inbox VALUES
+		('mails', 'young', now()), ('reports', 'young', now()),
+		('orders', 'expired', now() - interval '15 days'), ('orders', 'young', now()), ('orders', 'infinite', '-infinity')`)
+	report := i.prune(o)
+	i.expect(report, ResultDone, ReasonHeld, 0)
+	must.Equal(t, report.LastingHold, true, report.Message)
+}
+
 func TestPrune_ReportsLastingHold(t *testing.T) {
 	t.Parallel()
 	firstRun := func(*inbox, Options) {}
