@@ -19,7 +19,7 @@ type QueueSpec struct {
 	SecretRef *SecretKeyReference `json:"secretRef,omitempty"`
 	// caSecretRef names a PEM bundle of the CAs that verify the server's certificate (default key:
 	// ca.crt). Default: the system's CAs. For a database, the default is spec.database.caSecretRef,
-	// unless the URL sets sslrootcert or sslmode=disable. If the field is set, a Redis URL must enable TLS.
+	// unless the URL sets sslrootcert or sslmode=disable. With a CA, a Redis URL must enable TLS.
 	// +optional
 	CASecretRef *SecretKeyReference `json:"caSecretRef,omitempty"`
 	// clientCertificateSecretRef names the client certificate for a server that requires one. It has

@@ -80,7 +80,7 @@ func (r *run) reportLockedOut(ctx context.Context) error {
 	return err
 }
 
-// oldestCoveredSQL returns the time of the oldest record at or after $1 of the transports $2.
+// oldestCoveredSQL returns the time of the oldest record at or after $1, among the transports in $2.
 const oldestCoveredSQL = `SELECT min(at) FROM (` + withTransportsSQL + `
 	SELECT t.name, head.at
 	FROM (SELECT "consumer" AS name FROM transports WHERE "consumer"::text = ANY ($2::text[])) t, LATERAL (

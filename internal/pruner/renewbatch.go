@@ -15,8 +15,8 @@ const staleSQL = `%s AND "message_id" = ANY ($1::text[]) AND "handled_at" + inte
 
 // withTransportsSQL defines the CTE "transports": the distinct transport names followed by a NULL,
 // found with one index lookup per name. It reads the index backward to land on each transport's
-// newest record, which avoids the dead entries that pruning leaves at the old end. Records
-// without a transport are never deleted.
+// newest record, which avoids the dead entries that pruning leaves at the old end. It skips
+// records without a transport.
 const withTransportsSQL = `WITH RECURSIVE transports AS (
 		(SELECT "consumer" FROM {table} WHERE "consumer" IS NOT NULL ORDER BY "consumer" DESC LIMIT 1)
 		UNION ALL

@@ -34,7 +34,7 @@ var amqpKind = kind{
 	redelivery: func(t Transport, k kind) part {
 		// Symfony rejects a redelivered message and resends it through the retry strategy, so
 		// handlers receive it one retry delay later. With reject_redelivered_messages: false, they
-		// receive it sooner.
+		// receive it sooner, so this bound covers both settings.
 		return known(connectionLoss(t)).plus(firstRetryDelay(t, k))
 	},
 	retryDelays: strategyDelays,

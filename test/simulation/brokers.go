@@ -13,7 +13,7 @@ type broker interface {
 	// wakesUpLate reports whether wakeUp can be positive.
 	wakesUpLate() bool
 	// rejectsRedelivered reports whether Symfony rejects and retries a redelivered message without
-	// running its handlers, unless Route.HandlesRedelivered is set.
+	// running its handlers, by default. Route.HandlesRedelivered overrides it.
 	rejectsRedelivered() bool
 }
 

@@ -50,7 +50,8 @@ func checkResult(t *rapid.T, window redelivery.Window, result Result) {
 }
 
 // If all transports share the settings of spec.redelivery, the window must be close to the latest
-// redelivery. withUniformSettings and rejectionDelays name the cases that the formula overestimates.
+// redelivery. withUniformSettings removes most cases that the formula overestimates. For RabbitMQ,
+// the test subtracts rejectionDelays.
 func TestWindow_IsTight(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		transports := withUniformSettings(topology(t, false))
@@ -85,7 +86,7 @@ func worstOfBothModes(route Route) Result {
 }
 
 // rejectionDelays returns by how much the formula overestimates RabbitMQ. For each lost acknowledgement,
-// it adds the first retry delay on top of all retries. But a rejected redelivery uses up one of those
+// the formula adds the first retry delay on top of all retries. But a rejected redelivery uses up one of those
 // retries, and a handled redelivery has no delay.
 func rejectionDelays(route Route) time.Duration {
 	var total time.Duration

@@ -9,7 +9,7 @@ import (
 )
 
 // maxWindowRatio limits the ratio of the window to the latest redelivery, because excess retention
-// enlarges the table.
+// enlarges the table. The ratio excludes rejectionDelays.
 const maxWindowRatio = 1.25
 
 func zero() redelivery.Setting { return redelivery.Declared(0) }

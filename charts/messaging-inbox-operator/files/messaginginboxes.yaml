@@ -920,7 +920,7 @@ spec:
                           description: |-
                             caSecretRef names a PEM bundle of the CAs that verify the server's certificate (default key:
                             ca.crt). Default: the system's CAs. For a database, the default is spec.database.caSecretRef,
-                            unless the URL sets sslrootcert or sslmode=disable. If the field is set, a Redis URL must enable TLS.
+                            unless the URL sets sslrootcert or sslmode=disable. With a CA, a Redis URL must enable TLS.
                           properties:
                             key:
                               description: key within the Secret. The default depends

@@ -40,7 +40,8 @@ func (t Target) dialRedis(ctx context.Context, _, address string) (net.Conn, err
 	return newRESPConn(conn, t.largestReply), nil
 }
 
-// UsesRedisTLS reports whether the DSN enables TLS. As in Symfony, the scheme or any ssl[...] option does.
+// UsesRedisTLS reports whether the DSN enables TLS. As in Symfony, the scheme, the tls option or any
+// ssl[...] option enables it.
 func (t Target) UsesRedisTLS() bool {
 	hasTLSScheme := t.dsn.Scheme == "rediss" || t.dsn.Scheme == "valkeys"
 	hasTLSOption := dsn.IsTrue(t.dsn.Option("tls")) || len(t.subOptions("ssl")) > 0

@@ -1,7 +1,7 @@
 // Package lease decides which records a run may delete. It does no I/O; see package leasetable.
 //
-// The lease row is a retention lease: it keeps records until it expires. It locks nothing, and is not a
-// Kubernetes Lease.
+// The lease row is a retention lease: until it expires, runs keep the records that it protects. It locks
+// nothing, and is not a Kubernetes Lease.
 //
 // A scan renews the records of the messages that it sees, but it cannot see a message that is on a trip
 // through a broker or a worker. A mark is a scan that starts at least one spacing after the previous mark

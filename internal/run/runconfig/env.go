@@ -139,7 +139,7 @@ func (c EnvConnections) resolver() credentials.Resolver {
 	spec.SSLMode = c.declared.SSLMode
 	spec.CASecretRef, spec.ClientCertificateSecretRef = c.env.certificates(DatabasePrefix, c.declared.CASecretRef != nil)
 	if c.declared.ClientCertificateSecretRef != nil && spec.ClientCertificateSecretRef == nil {
-		// The variables are optional, because the URL can name the certificate. The field still implies TLS.
+		// clientCertificateSecretRef implies TLS even if the certificate comes from the URL instead of the environment.
 		spec.SSLMode = cmp.Or(spec.SSLMode, "require")
 	}
 	return credentials.Resolver{
