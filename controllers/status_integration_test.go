@@ -144,7 +144,7 @@ func TestStatus_OutageIsWrittenOnce(t *testing.T) {
 func TestStatus_OfHealthyResourceIsShortAndCurrent(t *testing.T) {
 	t.Parallel()
 	page := must.Get(os.ReadFile("../docs/getting-started/prepare.md")).Or(t)
-	block := regexp.MustCompile("(?s)```yaml\n(apiVersion: messaginginbox.dev/.*?)```").FindSubmatch(page)[1]
+	block := regexp.MustCompile("(?s)```yaml\n(apiVersion: \\S+\nkind: MessagingInbox\n.*?)```").FindSubmatch(page)[1]
 	example := must.Get(manifest.Parse("prepare.md", block)).Or(t)[0]
 	s := newHarness(t, "")
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { *spec = example.Spec })

@@ -93,7 +93,7 @@ func TestAuditList_YearsOldFailureQueue(t *testing.T) {
 		must.Get(conn.Exec(t.Context(), `DELETE FROM messenger_messages WHERE id::text = $1`, entry.Row)).Or(t)
 	}
 	page := must.Get(os.ReadFile("../../docs/getting-started/prepare.md")).Or(t)
-	example := regexp.MustCompile("(?s)```yaml\n(apiVersion: messaginginbox.dev/.*?)```").FindSubmatch(page)[1]
+	example := regexp.MustCompile("(?s)```yaml\n(apiVersion: \\S+\nkind: MessagingInbox\n.*?)```").FindSubmatch(page)[1]
 	example = regexp.MustCompile("#period: .*").ReplaceAll(example, []byte("period: 168h"))
 	example = regexp.MustCompile("  namespace: .*\n").ReplaceAll(example, nil) // as for cron
 	file := filepath.Join(t.TempDir(), "inbox.yaml")

@@ -119,7 +119,7 @@ func (app team) requireMonitoring(t *testing.T) {
 	must.Contain(t, selected, "kind: ServiceMonitor", `namespace=~"`+app.namespace+`"`)
 
 	path := "/api/v1/namespaces/" + app.namespace + "/services/http:messaging-inbox-metrics:metrics/proxy/metrics"
-	leads := regexp.MustCompile(`leader_election_master_status{name="manager.messaginginbox.dev.*"} 1`)
+	leads := regexp.MustCompile(regexp.QuoteMeta(`leader_election_master_status{name="manager.messaginginbox.dev`) + `.*"} 1`)
 	var metrics string
 	var err error
 	if !wait.Within(timeout, time.Second, func() bool {
