@@ -341,7 +341,7 @@ release: ## Write the manifests, chart, image, CLI archives and checksums of VER
 	$(MAKE) --no-print-directory $(SBOMS) licenses install-manifest image IMAGE_ARCHIVE=dist/release/image.tar
 	cp $(SBOMS) dist/licenses.md dist/install.yaml dist/release/
 	$(KUSTOMIZE_BUILD) config/api > dist/release/crd.yaml
-	$(call release,licenses) -output $(CURDIR)/dist/LICENSES.txt
+	$(call release,license-texts) -output $(CURDIR)/dist/LICENSES.txt
 	VERSION=$(VERSION) GO_LDFLAGS="$(LDFLAGS)" SOURCE_DATE_EPOCH=$(SOURCE_DATE_EPOCH) COMMIT_DATE=$$(git log -1 --format=%cI) \
 		$(GORELEASER) release --snapshot --clean --parallelism 1 $(GORELEASER_FLAGS)
 	cp dist/goreleaser/*.tar.gz dist/goreleaser/SHA256SUMS dist/release/

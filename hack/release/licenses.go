@@ -83,12 +83,13 @@ func (r release) linkedPackages(command, platform string) ([]goPackage, error) {
 }
 
 // licenses returns the package's license files by path. It searches each directory from the
-// module's root down to the package, because code that a module has copied keeps its own license.
+// module's root down to the package, because a subdirectory may hold code under another license.
 func (p goPackage) licenses() (map[string][]byte, error) {
 	texts := map[string][]byte{}
+	subdirectory := strings.TrimPrefix(p.ImportPath, p.Module.Path) // "" or "/a/b"
 	var dir string
 	// The first element is empty, and selects the module's root.
-	for element := range strings.SplitSeq(strings.TrimPrefix(p.ImportPath, p.Module.Path), "/") {
+	for element := range strings.SplitSeq(subdirectory, "/") {
 		dir = path.Join(dir, element)
 		entries, err := os.ReadDir(filepath.Join(p.Module.Dir, dir))
 		if err != nil {

@@ -30,7 +30,7 @@ func main() {
 
 func run(args []string) error {
 	if len(args) == 0 {
-		return errors.New("usage: release image|chart|notes|licenses [flags] [ARCHITECTURE...]")
+		return errors.New("usage: release image|chart|notes|license-texts [flags] [ARCHITECTURE...]")
 	}
 	r := release{root: "../.."}
 	flags := flag.NewFlagSet(args[0], flag.ContinueOnError)
@@ -54,7 +54,7 @@ func run(args []string) error {
 		content, err = r.chart()
 	case "notes":
 		content, err = r.notes()
-	case "licenses":
+	case "license-texts":
 		content, err = r.licenses("./cmd/inbox", cliPlatforms...)
 	default:
 		err = fmt.Errorf("unknown command %q", args[0])

@@ -44,7 +44,7 @@ const testChangelog = `# Changelog
 
 var testArchitectures = []string{"amd64", "arm64"}
 
-// testSources is a command with one dependency, whose package "console" only Windows links.
+// testSources is a command with one dependency, whose package "console" is linked only on Windows.
 var testSources = fstest.MapFS{
 	"go.mod": {Data: []byte(`module example.org/app
 		go 1.26.0
@@ -169,7 +169,7 @@ func TestLicenses_CoverOnlyLinkedCode(t *testing.T) {
 	linux, err := r.licenses(".", "linux_amd64")
 	check(t, err)
 	contains(t, string(linux), "The Go Authors", "our license", "library's license", "library's notice", "fork's license")
-	for _, unwanted := range []string{"console's license", "package list"} {
+	for _, unwanted := range []string{"console's license", "package list"} { // license.go is source code.
 		if strings.Contains(string(linux), unwanted) {
 			t.Errorf("found %q in:\n%s", unwanted, linux)
 		}

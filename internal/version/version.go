@@ -15,7 +15,7 @@ var (
 
 // Build describes a build.
 type Build struct {
-	// Version is the release, such as v0.1.0; "dev" for a build without one.
+	// Version is the release, such as v0.1.0. Other builds have a version from Git, or "dev".
 	Version string `json:"version"`
 	// Revision is the commit.
 	Revision string `json:"revision"`

@@ -3,8 +3,8 @@
 namespace Composer;
 
 /**
- * Composer generates this class in each installation, and Symfony 6 and newer need it to compile a container.
- * With the system's packages, Composer has installed nothing. Symfony then detects components by their classes.
+ * Replaces the class that Composer generates, which Symfony 6 and newer need to compile a container.
+ * It reports no packages, so Symfony detects the system's components by their classes.
  */
 final class InstalledVersions
 {
